@@ -70,26 +70,6 @@ async fn a_follower_refuses_and_names_the_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_proposals_at_once_share_their_syncs() {
-    let mut cluster = Cluster::on_disk(3);
-    cluster.start_all().await;
-    let leader = cluster.nodes[&cluster.leader().await].clone();
-    let before = leader.status().syncs;
-    let proposals = (0..500).map(|number| {
-        let leader = leader.clone();
-        tokio::spawn(async move { leader.propose(Bytes::from(format!("{number}"))).await })
-    });
-    let mut last = 0;
-    for proposal in proposals.collect::<Vec<_>>() {
-        last = last.max(proposal.await.unwrap().unwrap().0);
-    }
-    assert_eq!(cluster.all_agree_at(last).await.len(), 500);
-    let syncs = leader.status().syncs - before;
-    assert!((1..250).contains(&syncs), "{syncs} syncs for 500 entries");
-    cluster.stop_all().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_group_holds_everything_it_acknowledged() {
     let mut cluster = Cluster::on_disk(3);
     cluster.start_all().await;

@@ -30,7 +30,7 @@ impl Aead {
         let mut nonce = [0; NONCE_LEN];
         entropy.fill(&mut nonce);
         out.extend_from_slice(&nonce);
-        self.append(&nonce, associated, plaintext, out);
+        self.append(&nonce, associated, &[plaintext], out);
     }
 
     /// The plaintext of `nonce ‖ ciphertext ‖ tag`; `None` if it is not authentic.
@@ -39,17 +39,18 @@ impl Aead {
         self.take(nonce, associated, body)
     }
 
-    /// Appends `ciphertext ‖ tag`. One nonce must never serve two messages.
+    /// Appends `ciphertext ‖ tag` of a plaintext in parts. One nonce must never serve two messages.
     pub(crate) fn append(
         &self,
         nonce: &[u8; NONCE_LEN],
         associated: &[u8],
-        plaintext: &[u8],
+        parts: &[&[u8]],
         out: &mut Vec<u8>,
     ) {
         let start = out.len();
-        out.reserve(plaintext.len() + TAG_LEN);
-        out.extend_from_slice(plaintext);
+        // Before the plaintext is in it: a vector that grows leaves copies behind.
+        out.reserve(parts.iter().map(|part| part.len()).sum::<usize>() + TAG_LEN);
+        parts.iter().for_each(|part| out.extend_from_slice(part));
         let tag = self
             .0
             .encrypt_inout_detached(

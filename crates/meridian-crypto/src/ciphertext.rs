@@ -24,6 +24,9 @@ use crate::{Entropy, HotMaterial, KeyId, MaterialId, encrypted_data};
 /// AWS encrypts so many bytes of its own behind the plaintext. Here they are zero.
 const OWN_LEN: usize = 11;
 
+/// How much longer a ciphertext is than its plaintext, at most.
+const OVERHEAD_MAX: usize = 162;
+
 /// Which operations made a ciphertext. Live AWS marks its own in the same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CiphertextKind {
@@ -71,23 +74,15 @@ pub fn encrypt(
     let mut nonce = [0; NONCE_LEN];
     entropy.fill(&mut nonce);
 
-    let mut padded = Zeroizing::new(Vec::with_capacity(plaintext.len() + OWN_LEN));
-    padded.extend_from_slice(plaintext);
-    padded.extend_from_slice(&[0; OWN_LEN]);
-    let sealed_len = padded.len() + TAG_LEN;
-
-    let head = encrypted_data::head(&nonce, sealed_len);
-    let rest_len = u32::try_from(head.len() + sealed_len);
-    let rest_len = rest_len.expect("a request is far below 4 GiB");
-    let mut blob = kind.beginning().to_vec();
+    let mut blob = Vec::with_capacity(plaintext.len() + OVERHEAD_MAX);
+    blob.extend_from_slice(&kind.beginning());
     blob.extend_from_slice(material_id.as_bytes());
     blob.extend_from_slice(&key_id.compact());
-    blob.extend_from_slice(&rest_len.to_be_bytes());
-    blob.extend_from_slice(&head);
+    encrypted_data::write_head(&nonce, plaintext.len() + OWN_LEN + TAG_LEN, &mut blob);
 
     let associated = associated(&blob, context);
     let key = hot.message_key(&nonce).expect("a symmetric key encrypts");
-    Aead::new(&key).append(&nonce, &associated, &padded, &mut blob);
+    Aead::new(&key).append(&nonce, &associated, &[plaintext, &[0; OWN_LEN]], &mut blob);
     blob
 }
 

@@ -12,9 +12,6 @@ pub const OBJECT_IDENTIFIER: u8 = 0x06;
 pub const UTC_TIME: u8 = 0x17;
 pub const GENERALIZED_TIME: u8 = 0x18;
 
-/// Bytes of a tag and a length.
-const HEAD_LEN_MAX: usize = 10;
-
 #[derive(Clone, Copy)]
 pub struct Element<'a> {
     pub tag: u8,
@@ -77,27 +74,37 @@ impl<'a> Element<'a> {
 
 /// Writes one element.
 pub fn write(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
-    begin(tag, parts, 0)
-}
-
-/// Writes the beginning of an element that goes on with so many bytes more.
-pub fn begin(tag: u8, parts: &[&[u8]], more: usize) -> Vec<u8> {
-    let present: usize = parts.iter().map(|part| part.len()).sum();
-    let length = present + more;
+    let length: usize = parts.iter().map(|part| part.len()).sum();
     // With room for all: a vector that grows leaves copies behind, and this may be a secret.
-    let mut out = Vec::with_capacity(HEAD_LEN_MAX + present);
-    out.push(tag);
-    match u8::try_from(length) {
-        Ok(short @ ..0x80) => out.push(short),
-        _ => {
-            let bytes = length.to_be_bytes();
-            let bytes = &bytes[bytes.iter().take_while(|byte| **byte == 0).count()..];
-            out.push(0x80 | u8::try_from(bytes.len()).expect("a length has eight bytes at most"));
-            out.extend_from_slice(bytes);
-        }
-    }
+    let mut out = Vec::with_capacity(whole_len(length));
+    begin(tag, length, &mut out);
     parts.iter().for_each(|part| out.extend_from_slice(part));
     out
+}
+
+/// Appends the tag and the length of an element, whose content has to follow.
+pub fn begin(tag: u8, length: usize, out: &mut Vec<u8>) {
+    out.push(tag);
+    match long_form_len(length) {
+        0 => out.push(length as u8),
+        bytes => {
+            out.push(0x80 | bytes as u8);
+            out.extend((0..bytes).rev().map(|at| (length >> (8 * at)) as u8));
+        }
+    }
+}
+
+/// How long an element is whose content has this length.
+pub fn whole_len(length: usize) -> usize {
+    2 + long_form_len(length) + length
+}
+
+/// How many bytes a length takes after its first one.
+fn long_form_len(length: usize) -> usize {
+    match length {
+        ..0x80 => 0,
+        _ => (usize::BITS - length.leading_zeros()).div_ceil(8) as usize,
+    }
 }
 
 /// Gives an element its length that leaves it open, as BER allows: two zeros end it. `None` for

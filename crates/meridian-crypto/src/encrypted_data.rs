@@ -2,7 +2,7 @@
 //! KMS writes it.
 
 use crate::aead::{NONCE_LEN, TAG_LEN};
-use crate::der::{INTEGER, OBJECT_IDENTIFIER, OCTET_STRING, Reader, SEQUENCE, begin, write};
+use crate::der::{INTEGER, OBJECT_IDENTIFIER, OCTET_STRING, Reader, SEQUENCE, begin, whole_len};
 
 /// `id-data`.
 pub(crate) const DATA: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01";
@@ -16,19 +16,34 @@ const EXPLICIT: u8 = 0xa0;
 /// `[0]` in place of the tag of an OCTET STRING.
 const IMPLICIT: u8 = 0x80;
 
-/// All that comes before the encrypted bytes and their tag, which have this length.
-pub(crate) fn head(nonce: &[u8; NONCE_LEN], length: usize) -> Vec<u8> {
-    let oid = |body: &[u8]| write(OBJECT_IDENTIFIER, &[body]);
-    let tag_len = u8::try_from(TAG_LEN).expect("a tag has 16 bytes");
-    let parameters = [write(OCTET_STRING, &[nonce]), write(INTEGER, &[&[tag_len]])];
-    let parameters = write(SEQUENCE, &[&parameters.concat()]);
-    let algorithm = write(SEQUENCE, &[&oid(AES_256_GCM), &parameters]);
-    let content = begin(IMPLICIT, &[], length);
-    let content = begin(SEQUENCE, &[&oid(DATA), &algorithm, &content], length);
-    let version = write(INTEGER, &[&[0]]);
-    let encrypted = begin(SEQUENCE, &[&version, &content], length);
-    let encrypted = begin(EXPLICIT, &[&encrypted], length);
-    begin(SEQUENCE, &[&oid(ENCRYPTED_DATA), &encrypted], length)
+/// Appends the length of it all in four bytes, and then what comes before the encrypted bytes and
+/// their tag, which have this length.
+pub(crate) fn write_head(nonce: &[u8; NONCE_LEN], length: usize, out: &mut Vec<u8>) {
+    let parameters = whole_len(NONCE_LEN) + whole_len(1);
+    let algorithm = whole_len(AES_256_GCM.len()) + whole_len(parameters);
+    let content = whole_len(DATA.len()) + whole_len(algorithm) + whole_len(length);
+    let encrypted = whole_len(1) + whole_len(content);
+    let outer = whole_len(ENCRYPTED_DATA.len()) + whole_len(whole_len(encrypted));
+    let all = u32::try_from(whole_len(outer)).expect("a request is far below 4 GiB");
+    out.extend_from_slice(&all.to_be_bytes());
+
+    let write = |tag, content: &[u8], out: &mut Vec<u8>| {
+        begin(tag, content.len(), out);
+        out.extend_from_slice(content);
+    };
+    begin(SEQUENCE, outer, out);
+    write(OBJECT_IDENTIFIER, ENCRYPTED_DATA, out);
+    begin(EXPLICIT, whole_len(encrypted), out);
+    begin(SEQUENCE, encrypted, out);
+    write(INTEGER, &[0], out);
+    begin(SEQUENCE, content, out);
+    write(OBJECT_IDENTIFIER, DATA, out);
+    begin(SEQUENCE, algorithm, out);
+    write(OBJECT_IDENTIFIER, AES_256_GCM, out);
+    begin(SEQUENCE, parameters, out);
+    write(OCTET_STRING, nonce, out);
+    write(INTEGER, &[TAG_LEN as u8], out);
+    begin(IMPLICIT, length, out);
 }
 
 /// The nonce, and the encrypted bytes with their tag; `None` for any other form.
@@ -51,12 +66,7 @@ pub(crate) fn read(bytes: &[u8]) -> Option<(&[u8; NONCE_LEN], &[u8])> {
 /// What is inside the next element. Its length is written as short as it can be.
 fn next<'a>(reader: &mut Reader<'a>, tag: u8) -> Option<Reader<'a>> {
     let element = reader.expect(tag)?;
-    let length = element.content.len();
-    let more = match length {
-        ..0x80 => 0,
-        _ => (usize::BITS - length.leading_zeros()).div_ceil(8) as usize,
-    };
-    let is_shortest = element.whole.len() == 2 + more + length;
+    let is_shortest = element.whole.len() == whole_len(element.content.len());
     is_shortest.then(|| element.inside())
 }
 

@@ -240,6 +240,7 @@ impl Inbox {
         if self.catch_up.is_behind() {
             return Ok(Transferred { accepted: false });
         }
+        self.check_term(&transfer.leader.into())?;
         let handled = self.raft.handle_transfer_leader(transfer.into()).await;
         let accepted = handled.map_err(|_| HandleError::Stopped)?.is_ok();
         Ok(Transferred { accepted })

@@ -57,6 +57,7 @@ pub struct Node {
     pub(crate) applied: watch::Receiver<u64>,
     pub(crate) status: watch::Receiver<Status>,
     picture: StatusSources,
+    snapshots: Arc<Snapshots>,
     stopping: Arc<AtomicBool>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
     /// Done when the writer has ended; taken by who stops the node.
@@ -176,6 +177,7 @@ impl Node {
             applied,
             status,
             picture: picture.clone(),
+            snapshots: Arc::clone(&snapshots),
             stopping: Arc::default(),
             tasks: Mutex::default(),
             writer_ended: Mutex::new(Some(ended)),
@@ -258,6 +260,13 @@ impl Node {
                 .expect("no holder of this lock panics")
                 .take();
             let Some(ended) = ended else { return };
+            // A thread goes on writing a snapshot after its task was aborted.
+            let snapshots = Arc::clone(&self.snapshots);
+            let closed = blocking(move || {
+                snapshots.close();
+                Ok(())
+            });
+            let ended = futures::future::join(ended, closed);
             // A disk that does not answer holds its thread for ever.
             if tokio::time::timeout(STALL_MAX, ended).await.is_err() {
                 tracing::error!("the log's writer has not ended; its files stay open");

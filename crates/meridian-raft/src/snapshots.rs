@@ -26,8 +26,8 @@ pub(crate) struct Snapshots {
 struct Disk {
     directory: PathBuf,
     fsync: Fsync,
-    /// One writes at a time.
-    writing: Mutex<()>,
+    /// Whether the node still owns the directory. Whoever writes holds the lock.
+    is_open: Mutex<bool>,
     /// What the file covers, and its length.
     written: Mutex<(Option<LogId>, u64)>,
 }
@@ -56,7 +56,7 @@ impl Snapshots {
         let disk = Disk {
             directory: directory.to_owned(),
             fsync,
-            writing: Mutex::default(),
+            is_open: Mutex::new(true),
             written: Mutex::new(written),
         };
         let snapshots = Self {
@@ -102,12 +102,22 @@ impl Snapshots {
         let Some(disk) = &self.disk else {
             return Ok(());
         };
-        let _writing = disk.writing.lock().expect("no holder of this lock panics");
+        let is_open = disk.is_open.lock().expect("no holder of this lock panics");
+        if !*is_open {
+            return Err(io::Error::other("the node has stopped"));
+        }
         if covers >= disk.written().0 {
             disk.replace(spelt)?;
             *disk.written() = (covers, spelt.len() as u64);
         }
         Ok(())
+    }
+
+    /// Blocks until a snapshot that is being written is on disk. None is written after it.
+    pub(crate) fn close(&self) {
+        if let Some(disk) = &self.disk {
+            *disk.is_open.lock().expect("no holder of this lock panics") = false;
+        }
     }
 }
 
@@ -130,5 +140,23 @@ impl Disk {
             sync_directory(&self.directory)?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_has_stopped_leaves_its_directory_alone() {
+        let directory = tempfile::tempdir().unwrap();
+        let (snapshots, _) = Snapshots::open(directory.path(), Fsync::ProcessCrash).unwrap();
+        snapshots.write(None, b"before").unwrap();
+        snapshots.close();
+        snapshots.write(None, b"after").unwrap_err();
+        assert_eq!(
+            std::fs::read(directory.path().join(FILE)).unwrap(),
+            b"before"
+        );
     }
 }

@@ -73,7 +73,7 @@ pub(crate) struct PieceWanted {
 /// A leader asks all to let `to` take over.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Transfer {
-    leader: Ballot,
+    pub(crate) leader: Ballot,
     to: u64,
     last: Option<Position>,
 }

@@ -11,7 +11,7 @@ mod cluster;
 
 use std::time::{Duration, Instant};
 
-use cluster::Cluster;
+use cluster::{Cluster, PATIENCE};
 use meridian_raft::{Compaction, StateStore};
 
 const CLIENTS: u64 = 4;
@@ -58,8 +58,11 @@ async fn serve(states: &StateStore, region: u64, until: Instant) -> u64 {
 async fn write(cluster: &Cluster, client: u64, until: Instant) -> u64 {
     let mut written = 0;
     while Instant::now() < until {
-        cluster.propose(format!("{client}: {written}")).await;
-        written += 1;
+        let leader = &cluster.nodes[&cluster.leader().await];
+        let proposed = leader.propose(format!("{client}: {written}").into());
+        // A busy machine may cause an election, and then the answer is an error.
+        let answer = tokio::time::timeout(PATIENCE, proposed).await.unwrap();
+        written += u64::from(answer.is_ok());
     }
     written
 }

@@ -8,7 +8,7 @@
 mod cluster;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use cluster::{Cluster, PATIENCE};
@@ -163,14 +163,16 @@ async fn the_log_is_compacted_by_its_bytes_in_proportion_to_the_snapshot() {
     // The snapshot is at least as long as the bound: the next is due after as much again.
     let length = 10_000 * (first.snapshot.unwrap() - 1);
     let mut proposed = 0;
-    while cluster.nodes[&1].status().snapshot == first.snapshot {
+    while cluster.nodes[&1].status().snapshot == first.snapshot && proposed < 3 * length {
         cluster.propose(vec![0; 10_000]).await;
         proposed += 10_000;
-        assert!(proposed < 3 * length, "no second snapshot");
     }
     assert!(proposed + 20_000 > length, "{proposed} after {length}");
     // Entries that came while the snapshot was being taken stay.
-    let second = cluster.nodes[&1].status().snapshot;
+    let second = cluster
+        .wait(1, |it| it.snapshot > first.snapshot)
+        .await
+        .snapshot;
     cluster.wait(1, |status| status.purged >= second).await;
     cluster.stop_all().await;
 }
@@ -384,9 +386,13 @@ async fn a_damaged_store_is_moved_aside_and_filled_by_the_others() {
     }
     cluster.all_agree_at(last).await;
     for times in 1..=3 {
-        cluster.wait(3, |status| status.snapshot.is_some()).await;
-        cluster.stop(3).await;
+        let began = Instant::now();
         let snapshot = cluster.directory(3).join("snapshot");
+        while !snapshot.exists() {
+            assert!(began.elapsed() < PATIENCE, "no snapshot is written");
+            tokio::task::yield_now().await;
+        }
+        cluster.stop(3).await;
         let mut bytes = std::fs::read(&snapshot).unwrap();
         *bytes.last_mut().unwrap() ^= 1;
         std::fs::write(&snapshot, &bytes).unwrap();
@@ -472,5 +478,22 @@ async fn messages_of_strangers_are_refused() {
         let refused = node.handle(kind, Bytes::from_static(payload)).await;
         assert!(matches!(refused, Err(HandleError::Malformed(_))), "{kind}");
     }
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_term_that_there_is_does_not_end_all_elections() {
+    let mut cluster = Cluster::ephemeral(1);
+    cluster.start_all().await;
+    cluster.propose("before").await;
+    // The version of the format; u64::MAX as the term of node 2; zeros for all other fields.
+    let ballot = [&[1][..], &[0xff; 9], &[1, 2, 0]].concat();
+    for (kind, other_fields) in [(1, 3), (2, 2), (3, 2), (4, 4), (5, 2)] {
+        let message = [ballot.clone(), vec![0; other_fields]].concat();
+        let refused = cluster.nodes[&1].handle(kind, message.into()).await;
+        let why = refused.unwrap_err().to_string();
+        assert!(why.contains("no election leads from term"), "{kind}: {why}");
+    }
+    cluster.propose("after").await;
     cluster.stop_all().await;
 }

@@ -54,14 +54,19 @@ impl PeerServer {
     /// the sender knowing that yet.
     fn check_link<T>(&self, call: &Call<T>, from: &str, to: &str) -> Result<(), Status> {
         check_region(call, from)?;
-        if to != self.core.region.as_str() {
-            return Err(Status::invalid_argument(format!(
-                "this is not a node of region {to}"
-            )));
-        }
+        self.check_receiver(to)?;
         match self.faults.cuts(from, to) {
             true => Err(Status::unavailable("lost on the way")),
             false => Ok(()),
+        }
+    }
+
+    fn check_receiver(&self, region: &str) -> Result<(), Status> {
+        match region == self.core.region.as_str() {
+            true => Ok(()),
+            false => Err(Status::invalid_argument(format!(
+                "this is not a node of region {region}"
+            ))),
         }
     }
 
@@ -146,6 +151,7 @@ impl Node for PeerServer {
 
     async fn forward(&self, call: Call<v1::ForwardRequest>) -> PeerResult<v1::ForwardResponse> {
         let message = call.into_inner();
+        self.check_receiver(&message.region)?;
         let caller = forwarded::caller(&message)?;
         let takes_calls = self.core.takes_calls.read().await;
         if !*takes_calls {
@@ -188,6 +194,7 @@ impl Node for PeerServer {
         call: Call<v1::ForwardRequest>,
     ) -> PeerResult<Self::ForwardWatchStream> {
         let message = call.into_inner();
+        self.check_receiver(&message.region)?;
         let caller = forwarded::caller(&message)?;
         let request = WatchKeySetRequest::decode(message.request).map_err(invalid)?;
         let states = self
@@ -226,8 +233,12 @@ impl Node for PeerServer {
         Ok(Reply::new(batches.boxed()))
     }
 
-    async fn read_index(&self, _: Call<v1::ReadIndexRequest>) -> PeerResult<v1::ReadIndexResponse> {
+    async fn read_index(
+        &self,
+        call: Call<v1::ReadIndexRequest>,
+    ) -> PeerResult<v1::ReadIndexResponse> {
         use v1::read_index_response::Result as ReadIndex;
+        check_region(&call, self.core.region.as_str())?;
         let result = match self.core.group.read_index().await {
             Ok(index) => ReadIndex::Index(index),
             Err(_) => ReadIndex::LeaderAddress(self.leader_elsewhere().unwrap_or_default()),

@@ -299,7 +299,15 @@ impl NodeConfig {
             self.node_id,
             self.region
         );
+        let mut addresses = BTreeMap::new();
         for (region, nodes) in &self.regions {
+            // An address stands for its node: it says which certificate to expect there.
+            for peer in nodes {
+                let node = format!("node {} in [[regions.{region}]]", peer.id);
+                if let Some(other) = addresses.insert(&peer.address, node.clone()) {
+                    anyhow::bail!("{other} and {node} have the same address, {}", peer.address);
+                }
+            }
             let mut ids: Vec<NodeId> = nodes.iter().map(|peer| peer.id).collect();
             ids.sort_unstable();
             ids.dedup();
@@ -342,6 +350,14 @@ mod tests {
         assert_eq!(config.peer_listen, "127.0.0.1:4701");
         assert!(!config.allow_chaos);
         assert_eq!(config.fsync, Fsync::Durable);
+    }
+
+    #[test]
+    fn two_nodes_cannot_have_one_address() {
+        let text = format!("{FILE}\n[[regions.eu-west-1]]\nid = 2\naddress = \"127.0.0.1:4701\"");
+        let error = NodeConfig::parse(&text, NodeOverrides::default()).unwrap_err();
+        let both = "node 2 in [[regions.eu-west-1]] and node 1 in [[regions.us-east-1]]";
+        assert!(format!("{error:#}").contains(both), "{error:#}");
     }
 
     #[test]

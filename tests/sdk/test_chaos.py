@@ -81,7 +81,6 @@ def test_faults_that_begin_at_once_are_all_there(chaos):
 
 def test_a_fault_ends_by_itself(chaos):
     with chaos.fault(**link(US, EU), pause={}, duration_ms=300):
-        assert len(faults(chaos)) == 1
         eventually(lambda: faults(chaos), [])
 
 

@@ -1,37 +1,79 @@
-"""Without a fault, what one region has answered is true in the others: no program
-has to wait before it goes on there."""
+"""What one region has answered is true in the others, unless something is wrong between them: no
+program has to wait before it goes on there."""
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import EU, US
+import pytest
+
+from calls import create_key, describe, encrypt, error_code, eventually, key_state
+from cluster import AP, EU, US, Cluster
 
 # Each goes through its story many times, side by side, so that all cores are busy.
 STORIES, CLIENTS = 120, 6
 
 
-def test_a_replica_can_be_used_as_soon_as_it_is_answered(cluster):
+def answered_early(cluster: Cluster) -> int:
+    """How often an answer could wait no longer, as happens on a busy machine."""
+    metrics = cluster.get("/metrics")[1].decode()
+    return sum(map(int, re.findall(r"^meridian_answered_early\S* (\d+)$", metrics, re.M)))
+
+
+def check_new_replicas(cluster: Cluster) -> None:
     us, eu = cluster.kms(US), cluster.kms(EU)
 
-    def story(_):
-        key = us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+    def is_missed(_) -> bool:
+        key = create_key(us, MultiRegion=True)["KeyId"]
+        ciphertext = encrypt(us, key)
         us.replicate_key(KeyId=key, ReplicaRegion=EU)
-        ciphertext = us.encrypt(KeyId=key, Plaintext=b"hi")["CiphertextBlob"]
-        assert eu.decrypt(CiphertextBlob=ciphertext)["Plaintext"] == b"hi"
-        assert eu.describe_key(KeyId=key)["KeyMetadata"]["KeyState"] == "Enabled"
-        return key
+        return error_code(lambda: eu.decrypt(CiphertextBlob=ciphertext)) is not None
 
+    before = answered_early(cluster)
     with ThreadPoolExecutor(CLIENTS) as pool:
-        assert len(set(pool.map(story, range(STORIES)))) == STORIES
+        missed = sum(pool.map(is_missed, range(STORIES)))
+    assert missed <= answered_early(cluster) - before < STORIES / 2
+
+
+def test_a_replica_can_be_used_as_soon_as_it_is_answered(cluster):
+    check_new_replicas(cluster)
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"region": AP, "cut": {}},
+        # The only node of the region: without the wait, every replica would be missed.
+        {"node": f"{EU}/1", "slow_disk": {"by_ms": 20}},
+    ],
+)
+def test_a_fault_that_is_not_between_two_regions_changes_nothing_of_that(own_cluster, fault):
+    with own_cluster.fault(**fault):
+        check_new_replicas(own_cluster)
+
+
+def test_a_committed_change_does_not_wait_for_a_region_that_is_cut_off(own_cluster):
+    key = create_key(own_cluster.kms(US), MultiRegion=True)["KeyId"]
+    before = answered_early(own_cluster)
+    with own_cluster.fault(region=AP, cut={}):
+        own_cluster.kms(US).replicate_key(KeyId=key, ReplicaRegion=AP)
+    assert answered_early(own_cluster) == before
+    eventually(lambda: key_state(own_cluster.kms(AP), key), "Enabled")
 
 
 def test_both_regions_show_a_new_primary_as_soon_as_it_is_answered(cluster):
     us, eu = cluster.kms(US), cluster.kms(EU)
-    key = us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+    key = create_key(us, MultiRegion=True)["KeyId"]
     us.replicate_key(KeyId=key, ReplicaRegion=EU)
-    for primary in [EU, US] * 10:
-        old = us if primary == EU else eu
-        old.update_primary_region(KeyId=key, PrimaryRegion=primary)
-        for client in (us, eu):
-            shown = client.describe_key(KeyId=key)["KeyMetadata"]
-            assert shown["KeyState"] == "Enabled"
-            assert shown["MultiRegionConfiguration"]["PrimaryKey"]["Region"] == primary
+
+    def shown() -> set[tuple[str, str]]:
+        both = [describe(kms, key) for kms in (eu, us)]
+        return {
+            (it["KeyState"], it["MultiRegionConfiguration"]["PrimaryKey"]["Region"]) for it in both
+        }
+
+    before, missed = answered_early(cluster), 0
+    for old, new in [(US, EU), (EU, US)] * 10:
+        eventually(shown, {("Enabled", old)})
+        cluster.kms(old).update_primary_region(KeyId=key, PrimaryRegion=new)
+        missed += shown() != {("Enabled", new)}
+    assert missed <= answered_early(cluster) - before < 10

@@ -58,6 +58,24 @@ impl Faults {
         there.any(|fault| matches!(fault.effect, Effect::Cut(())) && fault.is_on_way(from, to))
     }
 
+    /// May what one region tells another, or the answer, be late now?
+    pub fn hinders(&self, from: &str, to: &str, now_ms: i64) -> bool {
+        self.there(now_ms).any(|fault| match fault.effect {
+            Effect::Cut(())
+            | Effect::Pause(())
+            | Effect::Lose(())
+            | Effect::Delay(_)
+            | Effect::Bandwidth(_) => fault.is_on_way(from, to) || fault.is_on_way(to, from),
+            Effect::Stretch(_) | Effect::HoldMaterial(()) => {
+                fault.region().is_some_and(|it| it == from || it == to)
+            }
+            Effect::Crash(()) | Effect::SlowDisk(_) | Effect::FillDisk(()) => {
+                fault.node().is_none() && fault.region() == Some(to)
+            }
+            _ => false,
+        })
+    }
+
     /// Does anything hold this direction back now?
     pub fn holds(&self, from: &str, to: &str, now_ms: i64) -> bool {
         let mut there = self.there(now_ms);
@@ -193,5 +211,16 @@ mod tests {
         }]);
         let lost = [0, 1, 2, 3, 4].map(|now| there(&flap, now, &mut Counting::default()).lost);
         assert_eq!(lost, [true, true, false, false, true]);
+    }
+
+    #[test]
+    fn a_fault_hinders_only_the_regions_that_it_is_between() {
+        let hinders = |at, effect| faults([fault(at, effect)]).hinders("us", "eu", 0);
+        assert!(hinders(link("us", "eu"), Effect::Cut(())));
+        assert!(hinders(link("eu", "us"), Effect::Lose(())));
+        assert!(hinders(At::Region("eu".into()), Effect::Crash(())));
+        assert!(!hinders(link("us", "ap"), Effect::Cut(())));
+        assert!(!hinders(link("us", "eu"), Effect::Repeat(())));
+        assert!(!hinders(At::Node("eu/2".into()), Effect::Crash(())));
     }
 }

@@ -187,7 +187,7 @@ impl Key {
             KeyState::Unavailable
         } else if self.is_creating(here) {
             KeyState::Creating
-        } else if self.is_updating() {
+        } else if self.changes_role_with().is_some() {
             KeyState::Updating
         } else {
             self.state_by_material()
@@ -225,12 +225,16 @@ impl Key {
         }
     }
 
-    fn is_updating(&self) -> bool {
+    /// The region that the primary role is on its way to, or from.
+    pub(crate) fn changes_role_with(&self) -> Option<&RegionName> {
         match &self.role {
             Role::Primary {
                 taking_over_from, ..
-            } => taking_over_from.is_some() || self.shared.hand_over.is_some(),
-            Role::Replica { .. } => false,
+            } => {
+                let successor = self.shared.hand_over.as_ref().map(|it| &it.to);
+                successor.or(taking_over_from.as_ref())
+            }
+            Role::Replica { .. } => None,
         }
     }
 

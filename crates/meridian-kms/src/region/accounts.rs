@@ -62,10 +62,11 @@ impl Region {
         self.accounts = ids.map(|id| (*id, known(id))).collect();
     }
 
-    /// Whether the other regions know everything that IAM has changed.
-    pub fn accounts_are_known_elsewhere(&self) -> bool {
-        let mut due = self.feeds.values().flat_map(Feed::due);
-        !due.any(|(_, due)| due.kind == FactKind::Account)
+    /// The regions that have yet to confirm something that IAM has changed.
+    pub fn behind_with_accounts(&self) -> impl Iterator<Item = &RegionName> {
+        let has_account = |feed: &Feed| feed.due().any(|(_, due)| due.kind == FactKind::Account);
+        let feeds = self.feeds.iter();
+        feeds.filter_map(move |(peer, feed)| has_account(feed).then_some(peer))
     }
 }
 

@@ -8,7 +8,7 @@ use meridian_crypto::{Entropy, Vault};
 use crate::arn::{AccountId, KeyRef, RegionName};
 use crate::identity::Account;
 use crate::key::Role;
-use crate::key_set::{KeyState, Origin};
+use crate::key_set::Origin;
 use crate::planted::{Bug, is_planted};
 use crate::region::{FactKind, Feed, GREETING, Region, Standing};
 use crate::replication::fact::{Fact, FactError, SharedFact};
@@ -27,16 +27,12 @@ pub struct Outgoing {
 pub const FACTS_PER_BATCH_MAX: usize = 64;
 
 impl Region {
-    /// Whether the other regions know all that this one has agreed on about a key, and nothing is
-    /// under way between them.
-    pub fn is_known_elsewhere(&self, key: &KeyRef) -> bool {
-        let is_changing = self.key(key).is_some_and(|it| {
-            matches!(
-                it.state(self.name()),
-                KeyState::Creating | KeyState::Updating
-            )
-        });
-        !is_changing && !self.feeds().values().any(|feed| feed.has(key))
+    /// The regions that have yet to confirm what this one has agreed on about a key, or to take
+    /// their new role. Some may be named twice.
+    pub fn behind_with(&self, key: &KeyRef) -> impl Iterator<Item = &RegionName> {
+        let feeds = self.feeds().iter().filter(|(_, feed)| feed.has(key));
+        let changes_role = self.key(key).and_then(|it| it.changes_role_with());
+        feeds.map(|(peer, _)| peer).chain(changes_role)
     }
 
     /// Nothing is left to be told to the others or by them, or to be waited for.

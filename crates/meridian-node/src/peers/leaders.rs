@@ -1,5 +1,6 @@
 //! Administrative calls that only the leader of a region can carry out. Faults do not affect them.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use meridian_kms::{RegionName, Timestamp};
@@ -38,19 +39,21 @@ impl Leaders<'_> {
     where
         F: Future<Output = Result<LeaderReply<T>, Status>>,
     {
-        let mut addresses: Vec<String> = self
+        let all: Vec<String> = self
             .0
             .nodes(region)
             .iter()
             .map(|place| place.peer_address.clone())
             .collect();
+        let mut addresses = all.clone();
         let mut last = Status::unavailable(format!("region {region} has no leader"));
         let deadline = tokio::time::Instant::now() + LEADER_TIMEOUT;
         while tokio::time::Instant::now() < deadline {
             for address in std::mem::take(&mut addresses) {
                 match ask(self.0.client(&address)?).await {
                     Ok(LeaderReply::Leader(answer)) => return Ok(answer),
-                    Ok(LeaderReply::Elsewhere(leader)) if !leader.is_empty() => {
+                    // The address is from that node's configuration, which may be wrong.
+                    Ok(LeaderReply::Elsewhere(leader)) if all.contains(&leader) => {
                         addresses.insert(0, leader);
                     }
                     Ok(LeaderReply::Elsewhere(_)) => addresses.push(address),
@@ -64,6 +67,21 @@ impl Leaders<'_> {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         Err(last)
+    }
+
+    /// Whether a node of any of these regions says that it leads.
+    pub async fn is_there_any(&self, regions: &BTreeSet<RegionName>) -> bool {
+        for region in regions {
+            for address in self.0.to_ask(region) {
+                if let Ok(mut client) = self.0.client(&address)
+                    && let Ok(status) = client.status(v1::StatusRequest {}).await
+                    && status.get_ref().leader_id == status.get_ref().node_id
+                {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
     /// Moves the clock of one region, and returns its time. With 0 it only reads the time.

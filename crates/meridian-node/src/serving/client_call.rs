@@ -16,7 +16,7 @@ use meridian_serving::{
     Attempt, Leader, Member, Node, NotCommitted, spread_grants, time_limits, view_of,
 };
 use tokio::sync::OnceCell;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::core::Core;
 use crate::peers::forward;
@@ -279,8 +279,16 @@ impl Node for ClientCall<'_> {
     }
 
     async fn ask_region(&self, question: &PreflightQuestion) -> Option<PreflightAnswer> {
-        let asked = self.kms.core().links.preflight(question).await;
-        let region = &question.region;
+        let (core, region) = (self.kms.core(), &question.region);
+        let (here, there) = (core.region.as_str(), region.as_str());
+        let is_cut = core.faults.cuts(here, there) || core.faults.cuts(there, here);
+        let ask = || core.links.preflight(question);
+        let asked = match self.request {
+            // The call goes on without an answer, so it does not wait long for one.
+            Request::ReplicateKey(_) if is_cut => return None,
+            Request::ReplicateKey(_) => timeout(time_limits::OTHERS, ask()).await.ok()?,
+            _ => ask().await,
+        };
         asked
             .inspect_err(|error| tracing::debug!(%region, error = error.0, "it was not answered"))
             .ok()
@@ -310,8 +318,11 @@ impl Node for ClientCall<'_> {
         let keys: Vec<KeyRef> = keys
             .filter_map(|it| region.meant(self.caller, it))
             .collect();
-        core.others_know(|region| keys.iter().all(|key| region.is_known_elsewhere(key)))
-            .await;
+        core.others_know(|region| {
+            let behind = keys.iter().flat_map(|key| region.behind_with(key));
+            behind.cloned().collect()
+        })
+        .await;
     }
 
     async fn flush_usage(&self) {

@@ -54,7 +54,7 @@ async fn at_leader(
     };
     match core.propose(change).await {
         Ok((_, CommitResult::Done)) => {
-            core.others_know(|region| region.accounts_are_known_elsewhere())
+            core.others_know(|region| region.behind_with_accounts().cloned().collect())
                 .await;
             Some(Ok(answer))
         }

@@ -1,24 +1,50 @@
-//! Without a fault, what one region has answered is true in the others.
+//! What one region has answered is true in the others, unless something is wrong between them.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use meridian_kms::Region;
+use meridian_kms::{Region, RegionName};
 use meridian_serving::time_limits;
+use tokio::time::{sleep, timeout};
 
 use crate::core::Core;
+use crate::peers::leaders::Leaders;
+
+/// How long a region may take before it is asked whether it has a leader at all.
+const DOUBT_AFTER: Duration = Duration::from_millis(50);
 
 impl Core {
-    /// Waits until the other regions know of a change. Those that take long hear of it only
-    /// after the answer, which the metrics count.
-    pub async fn others_know(&self, do_know: impl FnMut(&Arc<Region>) -> bool) {
-        if !self.faults.is_calm() {
-            return;
-        }
+    /// Waits until no region is behind with a change, except those that a fault hinders or that
+    /// have no leader. Those that take long hear of it only after the answer, which the metrics
+    /// count.
+    pub async fn others_know(&self, behind: impl Fn(&Region) -> BTreeSet<RegionName>) {
+        let awaited = |region: &Region| {
+            let mut peers = behind(region);
+            peers.retain(|peer| *peer != self.region && !self.is_hindered(peer));
+            peers
+        };
         let mut views = self.view.follow();
-        let known = tokio::time::timeout(time_limits::OTHERS, views.wait_for(do_know)).await;
-        if known.is_err() {
-            self.answered_early.fetch_add(1, Ordering::Relaxed);
+        let in_vain = async {
+            loop {
+                sleep(DOUBT_AFTER).await;
+                let peers = awaited(&self.view.applied());
+                if !Leaders(&self.directory).is_there_any(&peers).await {
+                    return;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            _ = views.wait_for(|region| awaited(region).is_empty()) => {}
+            _ = timeout(time_limits::OTHERS, in_vain) => {
+                self.answered_early.fetch_add(1, Ordering::Relaxed);
+            }
         }
+    }
+
+    /// Whether a fault may make another region hear late of this one.
+    fn is_hindered(&self, peer: &RegionName) -> bool {
+        self.faults.hinders(self.region.as_str(), peer.as_str())
     }
 }

@@ -129,7 +129,7 @@ fn has_rotated(region: &Region, key: &KeyRef) -> bool {
     let rotates = region
         .key(key)
         .is_some_and(|key| key.shared.rotation.is_some());
-    !rotates && region.is_known_elsewhere(key)
+    !rotates && region.behind_with(key).next().is_none()
 }
 
 /// A region whose calls are seen by a bystander first.

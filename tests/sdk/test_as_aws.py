@@ -13,7 +13,7 @@ from botocore.exceptions import ClientError, SSLError
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from cluster import ACCOUNT, CALL_S, EU, US, Cluster, binary, started
-from programs import program
+from programs import output, program
 
 AWS = program("aws")
 
@@ -59,6 +59,16 @@ def test_grpc_is_encrypted_on_the_same_port(encrypted, printed):
         health = health_pb2_grpc.HealthStub(channel)
         answer = health.Check(health_pb2.HealthCheckRequest(), timeout=CALL_S)
     assert answer.status == health_pb2.HealthCheckResponse.SERVING
+
+
+def test_a_cluster_shows_a_certificate_that_it_is_given(tmp_path):
+    certificate, key = str(tmp_path / "certificate.pem"), str(tmp_path / "key.pem")
+    new = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=kms -addext".split()
+    output([*new, "subjectAltName=DNS:localhost", "-out", certificate, "-keyout", key])
+    flags = ("--tls-certificate", certificate, "--tls-key", key)
+    with started(Cluster(tmp_path, (US,), nodes_per_region=1, flags=flags)) as cluster:
+        kms = client("kms", f"https://localhost:{cluster.port}", verify=certificate)
+        assert kms.list_keys()["Keys"] == []
 
 
 def test_sts_says_who_calls(cluster):
@@ -115,6 +125,32 @@ class Bucket(BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+@pytest.mark.parametrize(
+    ("service", "operation", "code"),
+    [
+        ("s3", "list_buckets", "NotImplemented"),
+        ("dynamodb", "list_tables", "UnknownOperationException"),
+        ("lambda", "list_functions", "UnknownOperationException"),
+        ("sns", "list_topics", "InvalidAction"),
+        ("ec2", "describe_regions", "InvalidAction"),
+        ("route53", "list_hosted_zones", "InvalidAction"),
+    ],
+)
+def test_a_client_of_another_service_reads_what_is_served_here(cluster, service, operation, code):
+    with pytest.raises(ClientError, match="serves KMS, STS and IAM.*--others") as refused:
+        getattr(client(service, cluster.endpoint), operation)()
+    assert refused.value.response["Error"]["Code"] == code
+
+
+def test_a_program_that_is_run_reaches_other_hosts_through_the_proxy(cluster):
+    with ThreadingHTTPServer(("127.0.0.1", 0), Bucket) as other:
+        Thread(target=other.serve_forever, daemon=True).start()
+        curl = 'curl --silent --show-error --noproxy "" --proxytunnel --proxy "$HTTPS_PROXY"'
+        ran = run(cluster, f"{curl} http://127.0.0.1:{other.server_port}/")
+        other.shutdown()
+    assert "<Name>b</Name>" in ran.stdout, ran.stderr
 
 
 def test_calls_for_other_services_are_passed_on(tmp_path):

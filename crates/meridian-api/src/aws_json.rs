@@ -35,6 +35,9 @@ const MEDIA_TYPE: &str = "application/x-amz-json-1.1";
 const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
 const TARGET_PREFIX: &str = "TrentService.";
 
+/// About as many as an SDK sends.
+const HEADERS_OF_A_REQUEST: usize = 12;
+
 /// No cache may keep an answer.
 const NOT_KEPT: [(HeaderName, &str); 3] = [
     (
@@ -46,7 +49,7 @@ const NOT_KEPT: [(HeaderName, &str); 3] = [
 ];
 
 /// Says on every error whether nothing has happened.
-const DEFINITE: HeaderName = HeaderName::from_static("x-meridian-definite");
+pub(crate) const DEFINITE: &str = "x-meridian-definite";
 
 /// Answers `POST /`.
 pub(crate) async fn answer<B>(door: &Door, request: Request<B>) -> Response
@@ -116,8 +119,16 @@ fn operation(headers: &HeaderMap) -> Option<Operation> {
     if !media_type.trim_end().eq_ignore_ascii_case(MEDIA_TYPE) {
         return None;
     }
-    let target = headers.get(TARGET)?.to_str().ok()?;
-    Operation::from_name(target.strip_prefix(TARGET_PREFIX)?)
+    Operation::from_name(target(headers)?)
+}
+
+/// The name of the operation, if the request is for KMS.
+pub(crate) fn target(headers: &HeaderMap) -> Option<&str> {
+    headers
+        .get(TARGET)?
+        .to_str()
+        .ok()?
+        .strip_prefix(TARGET_PREFIX)
 }
 
 /// The whole body; as it came, if it came in one piece.
@@ -145,10 +156,11 @@ where
     }
 }
 
-/// The body has no end within the limit, or its client has gone.
+/// The body has no end within the limits of size and time, or its client has gone.
 fn not_read(error: &(dyn std::error::Error + 'static)) -> Refusal {
     match error.is::<LengthLimitError>() {
         true => Refusal::RequestEntityTooLarge,
+        false if error.is::<std::io::Error>() => Refusal::RequestTimeout,
         false => not_json(),
     }
 }
@@ -229,6 +241,8 @@ fn respond(status: StatusCode, body: Option<Bytes>, request_id: &str) -> Respons
     let mut response = Response::new(body.map_or_else(Body::empty, Body::from));
     *response.status_mut() = status;
     let headers = response.headers_mut();
+    // hyper reads the next request into the same map, which then need not grow.
+    headers.reserve(HEADERS_OF_A_REQUEST);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     for (name, value) in NOT_KEPT {
         headers.insert(name, HeaderValue::from_static(value));

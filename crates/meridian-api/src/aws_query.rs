@@ -171,6 +171,7 @@ fn refused(refusal: &Refusal) -> IamError {
         Refusal::ExpiredToken => (403, "ExpiredToken"),
         Refusal::InvalidSignature(_) => (403, "SignatureDoesNotMatch"),
         Refusal::RequestEntityTooLarge => (413, "RequestEntityTooLarge"),
+        Refusal::RequestTimeout => (408, "RequestTimeout"),
         Refusal::UnknownOperation | Refusal::Serialization(_) => (400, "MalformedInput"),
     };
     IamError::new(status, code, refusal.message().unwrap_or_default())

@@ -26,7 +26,9 @@ where
     B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
 {
     let site = Uri::try_from(origin.as_bytes()).unwrap_or_default();
-    let is_own = is_served_by(&site, &request);
+    // A site that gives this machine a name of its own still has no key to sign with.
+    let is_trusted = !port.is_open() || !is_name_of_any_site(site.host().unwrap_or_default());
+    let is_own = is_trusted && is_served_by(&site, &request);
     if !grpc::is_for_keys(request.uri().path()) {
         return match is_own {
             true => port.route(request, |it| it).await,
@@ -71,8 +73,7 @@ fn is_local(site: &Uri) -> bool {
 fn is_served_by<B>(site: &Uri, request: &Request<B>) -> bool {
     let called = request.headers().get(HOST).and_then(|it| it.to_str().ok());
     let called = called.or_else(|| request.uri().authority().map(|it| it.as_str()));
-    let is_same = called.is_some() && called == site.authority().map(|it| it.as_str());
-    is_same && !is_name_of_any_site(site.host().unwrap_or_default())
+    called.is_some() && called == site.authority().map(|it| it.as_str())
 }
 
 /// Whether somebody elsewhere could own this name, and have it lead to this machine. Browsers would

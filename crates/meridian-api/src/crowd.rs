@@ -2,10 +2,16 @@
 //! nothing have to go, and others wait until there is room.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+
+use crate::unfinished::Unfinished;
+
+/// How long a client may take to finish what it has begun: the handshake of TLS, the head of a
+/// request, or its body.
+pub(crate) const FINISH_WITHIN: Duration = Duration::from_secs(20);
 
 /// How long a client may ask for nothing while others wait.
 const IDLE_MAX: Duration = Duration::from_secs(1);
@@ -16,18 +22,31 @@ pub struct Crowd {
     max: usize,
     free: Arc<Semaphore>,
     is_dense: watch::Sender<bool>,
+    pub(crate) unfinished: Unfinished,
+    /// By [`Dropped`].
+    dropped: Arc<[AtomicU64; 3]>,
+}
+
+/// Why a connection or a request was given up.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Dropped {
+    /// The client asked for nothing while others waited.
+    Idle,
+    /// It did not finish in time.
+    Slow,
+    /// It had not finished when younger requests needed its room.
+    NoRoom,
 }
 
 /// A client's place in it.
 pub(crate) struct Place {
-    crowd: Crowd,
     taken: Option<OwnedSemaphorePermit>,
     asked: Arc<Asked>,
 }
 
 /// What a client has asked for.
-#[derive(Default)]
 pub(crate) struct Asked {
+    pub(crate) crowd: Crowd,
     in_all: AtomicUsize,
     unanswered: AtomicUsize,
 }
@@ -42,6 +61,8 @@ impl Crowd {
             max,
             free: Arc::new(Semaphore::new(max)),
             is_dense: watch::Sender::new(false),
+            unfinished: Unfinished::default(),
+            dropped: Arc::default(),
         }
     }
 
@@ -50,14 +71,41 @@ impl Crowd {
         self.max - self.free.available_permits()
     }
 
+    /// How many there may be.
+    pub fn max(&self) -> usize {
+        self.max
+    }
+
+    /// What requests hold whose bodies have not come in whole.
+    pub fn unfinished_bytes(&self) -> usize {
+        self.unfinished.bytes()
+    }
+
+    /// How many connections and requests were given up, for each reason.
+    pub fn dropped(&self) -> [(&'static str, u64); 3] {
+        let reasons = [
+            ("idle", Dropped::Idle),
+            ("slow", Dropped::Slow),
+            ("no_room", Dropped::NoRoom),
+        ];
+        reasons.map(|(name, why)| (name, self.dropped[why as usize].load(Ordering::Relaxed)))
+    }
+
+    pub(crate) fn count(&self, why: Dropped) {
+        self.dropped[why as usize].fetch_add(1, Ordering::Relaxed);
+    }
+
     /// Waits until there is room.
     pub(crate) async fn enter(&self) -> Place {
         let taken = self.free.clone().acquire_owned().await;
         self.look();
         Place {
-            crowd: self.clone(),
             taken: Some(taken.expect("nobody closes it")),
-            asked: Arc::default(),
+            asked: Arc::new(Asked {
+                crowd: self.clone(),
+                in_all: AtomicUsize::new(0),
+                unanswered: AtomicUsize::new(0),
+            }),
         }
     }
 
@@ -76,16 +124,16 @@ impl Place {
 
     /// Waits until others need the place more.
     pub(crate) async fn is_needed(&self) {
-        let mut is_dense = self.crowd.is_dense.subscribe();
+        let mut is_dense = self.asked.crowd.is_dense.subscribe();
         loop {
             // The crowd holds the sender.
             let _ = is_dense.wait_for(|is_dense| *is_dense).await;
             let before = self.asked.in_all.load(Ordering::Relaxed);
             tokio::time::sleep(IDLE_MAX).await;
-            let is_idle = self.asked.unanswered.load(Ordering::Relaxed) == 0
-                && self.asked.in_all.load(Ordering::Relaxed) == before;
+            let is_idle =
+                self.asked.is_answered() && self.asked.in_all.load(Ordering::Relaxed) == before;
             if is_idle && *is_dense.borrow() {
-                return;
+                return self.asked.crowd.count(Dropped::Idle);
             }
         }
     }
@@ -94,7 +142,14 @@ impl Place {
 impl Drop for Place {
     fn drop(&mut self) {
         self.taken = None;
-        self.crowd.look();
+        self.asked.crowd.look();
+    }
+}
+
+impl Asked {
+    /// Whether no request is under way.
+    pub(crate) fn is_answered(&self) -> bool {
+        self.unanswered.load(Ordering::Relaxed) == 0
     }
 }
 

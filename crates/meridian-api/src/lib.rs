@@ -27,6 +27,7 @@ mod error;
 pub mod event_bridge;
 mod front;
 mod grpc;
+mod head_deadline;
 mod kms;
 mod machine_clock;
 mod observer;
@@ -43,6 +44,7 @@ mod sigv4;
 mod socket;
 mod throttle;
 mod trail;
+mod unfinished;
 mod unwritten;
 mod user_identity;
 

@@ -17,7 +17,7 @@ use tower::{BoxError, Layer as _, Service, ServiceExt as _, service_fn};
 
 use crate::door::Door;
 use crate::grpc::KeyManagement;
-use crate::other_services::OtherServices;
+use crate::other_services::{self, OtherServices};
 use crate::{aws_json, aws_query, browser, grpc, unwritten};
 
 /// The operations on both wires, which are nearly all that comes, and every
@@ -60,6 +60,11 @@ impl Port {
         Port { home, ..self }
     }
 
+    /// Whether anybody may call without proving who they are.
+    pub(crate) fn is_open(&self) -> bool {
+        self.aws_json.as_ref().is_none_or(|door| door.is_open())
+    }
+
     /// The response to a request, as `sent` has it. The futures are boxed one by
     /// one, so that a call does not carry the size of a router's.
     pub(crate) fn answer<B, R>(
@@ -71,9 +76,11 @@ impl Port {
         B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
         R: 'static,
     {
-        if let Some(others) = self.others.as_ref().filter(|it| it.serve(&request)) {
-            let others = others.clone();
-            return async move { sent(others.answer(request).await) }.boxed();
+        if other_services::is_for_them(&request) {
+            return match self.others.clone() {
+                Some(others) => async move { sent(others.answer(request).await) }.boxed(),
+                None => other_services::refuse(request).map(sent).boxed(),
+            };
         }
         match request.headers().get(ORIGIN).cloned() {
             None => self.route(request, sent),

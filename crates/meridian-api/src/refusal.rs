@@ -18,6 +18,8 @@ pub(crate) enum Refusal {
     UnknownOperation,
     /// More than [`crate::aws_json::BODY_BYTES_MAX`].
     RequestEntityTooLarge,
+    /// A body that did not come in time.
+    RequestTimeout,
     /// No Authorization header.
     MissingAuthenticationToken,
     /// An Authorization header that lacks a part, named in the text.
@@ -39,6 +41,7 @@ impl Refusal {
         match self {
             Refusal::UnknownOperation => "UnknownOperationException",
             Refusal::RequestEntityTooLarge => "RequestEntityTooLargeException",
+            Refusal::RequestTimeout => "RequestTimeoutException",
             Refusal::MissingAuthenticationToken => "MissingAuthenticationTokenException",
             Refusal::IncompleteSignature(_) => "IncompleteSignatureException",
             Refusal::UnrecognizedClient => "UnrecognizedClientException",
@@ -51,7 +54,9 @@ impl Refusal {
     /// The text, where AWS sends one.
     pub(crate) fn message(&self) -> Option<&str> {
         match self {
-            Refusal::UnknownOperation | Refusal::RequestEntityTooLarge => None,
+            Refusal::UnknownOperation
+            | Refusal::RequestEntityTooLarge
+            | Refusal::RequestTimeout => None,
             Refusal::MissingAuthenticationToken => Some("Missing Authentication Token"),
             Refusal::IncompleteSignature(message) => Some(message),
             Refusal::UnrecognizedClient => {
@@ -67,6 +72,7 @@ impl Refusal {
     pub(crate) fn http_status(&self) -> StatusCode {
         match self {
             Refusal::RequestEntityTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+            Refusal::RequestTimeout => StatusCode::REQUEST_TIMEOUT,
             Refusal::UnknownOperation
             | Refusal::MissingAuthenticationToken
             | Refusal::IncompleteSignature(_)
@@ -82,6 +88,7 @@ impl Refusal {
         match self {
             Refusal::UnknownOperation => Code::Unimplemented,
             Refusal::RequestEntityTooLarge => Code::ResourceExhausted,
+            Refusal::RequestTimeout => Code::DeadlineExceeded,
             Refusal::MissingAuthenticationToken
             | Refusal::IncompleteSignature(_)
             | Refusal::UnrecognizedClient

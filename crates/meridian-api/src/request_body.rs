@@ -3,9 +3,8 @@
 
 use std::io;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use bytes::Bytes;
 use http_body::{Body, Frame, SizeHint};
@@ -13,59 +12,58 @@ use hyper::body::Incoming;
 use tokio::time::{Sleep, sleep};
 use tower::BoxError;
 
-/// How long a client may take to send a body that it has begun.
-const WITHIN: Duration = Duration::from_secs(20);
+use crate::crowd::{Asked, Dropped, FINISH_WITHIN};
+use crate::unfinished::Room;
 
-/// No request of an ordinary size has so many bytes.
-const SMALL: usize = 1 << 16;
+/// What a request holds beside its body: the head, buffers, a task.
+const OWN_BYTES: usize = 16 << 10;
 
-/// The bytes that larger ones may have together while they come in.
-const LARGE_ONES_MAX: usize = 64 << 20;
+/// Nobody keeps more of a body. A longer one is refused, or passed on as it comes.
+const KEPT_BYTES_MAX: usize = 4 << 20;
 
-static LARGE_ONES: AtomicUsize = AtomicUsize::new(0);
+/// A part of a body, however short, may keep a buffer of this size from being freed.
+const PART_BYTES_MIN: usize = 8 << 10;
 
 pub(crate) struct RequestBody {
     incoming: Incoming,
-    /// Those of other nodes are not.
-    is_limited: bool,
+    /// Other nodes are no clients, and have no limits.
+    client: Option<Arc<Asked>>,
     /// Set once there was nothing to read.
-    late: Option<Pin<Box<Sleep>>>,
+    waiting: Option<(Room, Pin<Box<Sleep>>)>,
     length: usize,
+    /// What its short parts hold beyond their length.
+    waste: usize,
 }
 
 impl RequestBody {
-    pub(crate) fn new(incoming: Incoming, is_limited: bool) -> RequestBody {
+    pub(crate) fn new(incoming: Incoming, client: Option<Arc<Asked>>) -> RequestBody {
         RequestBody {
             incoming,
-            is_limited,
-            late: None,
+            client,
+            waiting: None,
             length: 0,
+            waste: 0,
         }
     }
 
-    /// Another part has come in.
-    fn grow(&mut self, by: usize) -> Result<(), BoxError> {
-        let before = large(self.length);
-        self.length += by;
-        let more = large(self.length) - before;
-        if more > 0 && LARGE_ONES.fetch_add(more, Ordering::Relaxed) + more > LARGE_ONES_MAX {
-            return Err("too many large requests at a time".into());
-        }
-        Ok(())
-    }
-}
-
-/// The part of a length that counts.
-fn large(length: usize) -> usize {
-    if length > SMALL { length } else { 0 }
-}
-
-impl Drop for RequestBody {
-    fn drop(&mut self) {
-        let counted = large(self.length);
-        if counted > 0 {
-            LARGE_ONES.fetch_sub(counted, Ordering::Relaxed);
-        }
+    /// Ready when the rest of the body is not waited for any longer.
+    fn poll_given_up(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let Some(client) = &self.client else {
+            return Poll::Pending;
+        };
+        let begin = || {
+            (
+                client.crowd.unfinished.add(),
+                Box::pin(sleep(FINISH_WITHIN)),
+            )
+        };
+        let (room, late) = self.waiting.get_or_insert_with(begin);
+        let held = OWN_BYTES + self.length.min(KEPT_BYTES_MAX) + self.waste;
+        let why = match room.hold(held, cx.waker()) {
+            true => late.as_mut().poll(cx).map(|()| Dropped::Slow),
+            false => Poll::Ready(Dropped::NoRoom),
+        };
+        why.map(|why| client.crowd.count(why))
     }
 }
 
@@ -77,20 +75,19 @@ impl Body for RequestBody {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
-        let polled = Pin::new(&mut self.incoming).poll_frame(cx);
-        if !self.is_limited {
-            return polled.map_err(Into::into);
+        // hyper would say so only on its next turn, and nearly every request would have to wait.
+        if self.incoming.is_end_stream() {
+            return Poll::Ready(None);
         }
-        let Poll::Ready(frame) = polled else {
-            let late = self.late.get_or_insert_with(|| Box::pin(sleep(WITHIN)));
-            ready!(late.as_mut().poll(cx));
+        let Poll::Ready(frame) = Pin::new(&mut self.incoming).poll_frame(cx) else {
+            ready!(self.poll_given_up(cx));
             return Poll::Ready(Some(Err(io::Error::from(io::ErrorKind::TimedOut).into())));
         };
-        let length = match &frame {
-            Some(Ok(frame)) => frame.data_ref().map_or(0, Bytes::len),
-            _ => 0,
-        };
-        self.grow(length)?;
+        if let Some(Ok(frame)) = &frame {
+            let length = frame.data_ref().map_or(0, Bytes::len);
+            self.length += length;
+            self.waste += PART_BYTES_MIN.saturating_sub(length);
+        }
         Poll::Ready(frame.map(|frame| frame.map_err(Into::into)))
     }
 

@@ -18,8 +18,12 @@ use tokio::task::JoinSet;
 
 use crate::arrivals::{Arrival, Arrivals};
 use crate::crowd::{Asked, Asking, Place};
+use crate::head_deadline::HeadDeadline;
 use crate::port::Port;
 use crate::request_body::RequestBody;
+
+/// How long the head of a request may be in HTTP/1.1.
+const HEAD_BYTES_MAX: usize = 32 << 10;
 
 /// Calls that one HTTP/2 connection may have under way.
 const STREAMS_MAX: u32 = 4096;
@@ -83,7 +87,8 @@ async fn keep(
         carried: arrival.carried,
         asked: place.as_ref().map(Place::asked),
     };
-    let connection = builder.serve_connection(TokioIo::new(arrival.socket), answers);
+    let socket = HeadDeadline::new(arrival.socket, answers.asked.clone());
+    let connection = builder.serve_connection(TokioIo::new(socket), answers);
     let mut connection = pin!(connection);
     let unwanted = async {
         match &place {
@@ -132,8 +137,7 @@ impl Service<Request<Incoming>> for Connection {
     fn call(&self, mut request: Request<Incoming>) -> Self::Future {
         request.extensions_mut().extend(self.carried.clone());
         let asking = self.asked.clone().map(Asking::begin);
-        let is_limited = asking.is_some();
-        let request = request.map(|incoming| RequestBody::new(incoming, is_limited));
+        let request = request.map(|incoming| RequestBody::new(incoming, self.asked.clone()));
         let answered = self.port.answer(request, or_reset);
         Box::pin(async move {
             let answered = answered.await;
@@ -155,9 +159,9 @@ fn connection_builder() -> auto::Builder<TokioExecutor> {
     let mut builder = auto::Builder::new(TokioExecutor::new());
     // The C library of MongoDB's drivers knows `Content-Length` only as AWS writes it.
     builder.http1().title_case_headers(true);
-    // The time limit for headers would also close idle connections, under
-    // clients that are about to use them again.
+    // `HeadDeadline` stands in for it.
     builder.http1().header_read_timeout(None);
+    builder.http1().max_buf_size(HEAD_BYTES_MAX);
     builder
         .http2()
         .initial_stream_window_size(STREAM_WINDOW_BYTES)

@@ -17,6 +17,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
+use crate::crowd::FINISH_WITHIN;
+
 /// The first byte of a client that speaks TLS. No HTTP request begins with it.
 const HANDSHAKE: u8 = 0x16;
 
@@ -55,7 +57,7 @@ async fn decided(stream: TcpStream, tls: ServerTls) -> io::Result<Socket> {
         return Ok(Socket::Plain(stream));
     }
     let address = stream.local_addr()?.ip();
-    let encrypted = tls.accept(stream, address).await?;
+    let encrypted = tokio::time::timeout(FINISH_WITHIN, tls.accept(stream, address)).await??;
     Ok(Socket::Tls(Box::new(encrypted)))
 }
 

@@ -8,5 +8,6 @@ mod aws_json;
 mod browser;
 mod cluster;
 mod grpc;
+mod limits;
 mod ports;
 mod signatures;

@@ -23,9 +23,18 @@ pub async fn serve(
     port: Port,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> (SocketAddr, JoinHandle<()>) {
+    serve_for(Crowd::new(10_000), port, shutdown).await
+}
+
+/// The same for this crowd.
+pub async fn serve_for(
+    crowd: Crowd,
+    port: Port,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> (SocketAddr, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let clients = meridian_api::clients(listener, Crowd::new(10_000), None, true);
+    let clients = meridian_api::clients(listener, crowd, None, true);
     let serving = meridian_api::serve(clients, port, Box::pin(shutdown));
     (address, tokio::spawn(serving))
 }
@@ -35,7 +44,11 @@ pub async fn serve_on(port: Port) -> SocketAddr {
     serve(port, std::future::pending::<()>()).await.0
 }
 
-async fn send(address: SocketAddr, version: Version, request: Request<Body>) -> Response<Incoming> {
+pub async fn send(
+    address: SocketAddr,
+    version: Version,
+    request: Request<Body>,
+) -> Response<Incoming> {
     let io = TokioIo::new(TcpStream::connect(address).await.unwrap());
     if version == Version::HTTP_2 {
         let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), io);

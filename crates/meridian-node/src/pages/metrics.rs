@@ -111,7 +111,7 @@ impl Collector for FaultsCollector {
     }
 }
 
-/// How many clients are connected.
+/// What clients hold, and their limits.
 struct ClientsCollector(Crowd);
 
 impl fmt::Debug for ClientsCollector {
@@ -122,10 +122,30 @@ impl fmt::Debug for ClientsCollector {
 
 impl Collector for ClientsCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let help = "Connections of clients";
-        let gauge = ConstGauge::new(i64::try_from(self.0.connected()).unwrap_or(i64::MAX));
-        let kind = gauge.metric_type();
-        gauge.encode(encoder.encode_descriptor("connections", help, None, kind)?)
+        let crowd = &self.0;
+        for (name, help, value) in [
+            ("connections", "Connections of clients", crowd.connected()),
+            (
+                "connections_max",
+                "How many of them there may be",
+                crowd.max(),
+            ),
+            (
+                "unfinished_request_bytes",
+                "Memory of requests whose bodies have not come in whole",
+                crowd.unfinished_bytes(),
+            ),
+        ] {
+            let gauge = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
+            gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
+        }
+        let help = "Connections and unfinished requests that were given up";
+        let kind = ConstCounter::new(0u64).metric_type();
+        let mut metric = encoder.encode_descriptor("clients_dropped", help, None, kind)?;
+        for (reason, times) in crowd.dropped() {
+            ConstCounter::new(times).encode(metric.encode_family(&[("reason", reason)])?)?;
+        }
+        Ok(())
     }
 }
 

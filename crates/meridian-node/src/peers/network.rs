@@ -1,7 +1,7 @@
 //! How the nodes of a cluster reach each other: over TCP, where each shows a certificate that says
 //! which node it is; or through the memory, if all of them are in one process.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::error::Error as _;
 use std::str::FromStr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,12 +9,14 @@ use std::time::Duration;
 use std::{fmt, io, iter};
 
 use axum::serve::Listener;
+use futures::future::abortable;
 use futures::{StreamExt as _, stream};
 use hyper_util::rt::TokioIo;
 use meridian_api::{Arrival, Arrivals, Duplex};
 use meridian_kms::RegionName;
 use meridian_raft::NodeId;
 use meridian_tls::NodeTls;
+use socket2::{SockRef, TcpKeepalive};
 use tokio::io::DuplexStream;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -37,11 +39,16 @@ const INTRODUCED_WITHIN: Duration = Duration::from_secs(2);
 const ALIVE_EVERY: Duration = Duration::from_secs(1);
 const ALIVE_WITHIN: Duration = Duration::from_secs(2);
 
+/// How long the system waits for a machine to confirm a packet. Only the caller asks as above, so
+/// this is how the called node gets rid of the connections of a machine that is gone.
+const GONE_AFTER: Duration = Duration::from_secs(10);
+
 /// What one node can write before another has read it, in bytes.
 const PIPE_BYTES: usize = 1 << 20;
 
-/// How many nodes that call may be about to show their certificates.
-const HANDSHAKES_MAX: usize = 64;
+/// How many callers may come after one that has not shown its certificate yet. Then it has to go, so
+/// that strangers who keep silent cannot make nodes wait.
+const HANDSHAKES_MAX: usize = 128;
 
 /// A node of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,9 +140,19 @@ impl Network {
                     let (stream, _) = Listener::accept(&mut listener).await;
                     Some((stream, listener))
                 });
-                let known = arriving.map(move |stream| network.clone().introduced(stream));
-                let known = known.buffer_unordered(HANDSHAKES_MAX);
-                Ok(known.filter_map(async |arrival| arrival).boxed())
+                let mut newest = VecDeque::new();
+                let known = arriving.map(move |stream| {
+                    let (introduced, handle) = abortable(network.clone().introduced(stream));
+                    newest.push_back(handle);
+                    if newest.len() > HANDSHAKES_MAX
+                        && let Some(oldest) = newest.pop_front()
+                    {
+                        oldest.abort();
+                    }
+                    introduced
+                });
+                let known = known.buffer_unordered(HANDSHAKES_MAX + 1);
+                Ok(known.filter_map(async |arrival| arrival.ok()?).boxed())
             }
         }
     }
@@ -146,7 +163,7 @@ impl Network {
             return None;
         };
         let introduced = async {
-            stream.set_nodelay(true)?;
+            set_options(&stream)?;
             let (stream, name) = tls.accept(stream).await?;
             let name: NodeName = name.parse()?;
             io::Result::Ok(Arrival::new(stream).carrying(name))
@@ -216,7 +233,7 @@ impl Network {
             Network::Tcp(tls) => {
                 let met = async {
                     let stream = TcpStream::connect(&*address.find().await?).await?;
-                    stream.set_nodelay(true)?;
+                    set_options(&stream)?;
                     tls.connect(stream)
                         .await
                         .map_err(|error| match error.kind() {
@@ -240,6 +257,14 @@ impl Network {
             }
         }
     }
+}
+
+fn set_options(stream: &TcpStream) -> io::Result<()> {
+    let socket = SockRef::from(stream);
+    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(GONE_AFTER))?;
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(GONE_AFTER))?;
+    stream.set_nodelay(true)
 }
 
 #[cfg(test)]

@@ -153,14 +153,23 @@ fn create(path: &Path, key: &[u8; 32]) -> anyhow::Result<()> {
     )
 }
 
-/// Creates a directory that nobody else may look into, with those above it, unless it exists.
+/// Creates a directory that nobody else may look into, with those above it. One that exists is
+/// closed to others if it is empty, as a new volume is; otherwise it may have other uses.
 pub fn create_private_dir(path: &Path) -> anyhow::Result<()> {
     let mut builder = std::fs::DirBuilder::new();
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     let created = builder.create(path);
-    created.with_context(|| format!("creating {}", path.display()))
+    created.with_context(|| format!("creating {}", path.display()))?;
+    #[cfg(unix)]
+    if path.read_dir().is_ok_and(|mut it| it.next().is_none()) {
+        let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+        if let Err(error) = std::fs::set_permissions(path, private) {
+            tracing::warn!(%error, "others may be able to look into {}", path.display());
+        }
+    }
+    Ok(())
 }
 
 /// Writes a file that nobody else may read, unless it exists.
@@ -258,7 +267,11 @@ mod tests {
         let above = tempfile::tempdir().unwrap();
         let data_dir = above.path().join("data");
         create_secrets(&data_dir.join("secrets"), &[]).unwrap();
-        for directory in [&data_dir, &data_dir.join("secrets")] {
+        let volume = above.path().join("volume");
+        std::fs::create_dir(&volume).unwrap();
+        std::fs::set_permissions(&volume, std::fs::Permissions::from_mode(0o755)).unwrap();
+        create_secrets(&volume, &[]).unwrap();
+        for directory in [&data_dir, &data_dir.join("secrets"), &volume] {
             let mode = std::fs::metadata(directory).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o700, "{}", directory.display());
         }

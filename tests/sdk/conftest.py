@@ -27,6 +27,7 @@ pytest.register_assert_rewrite("api", "calls", "key_set", "schema", "wire")
 import produced  # noqa: E402
 import surroundings  # noqa: E402, F401
 from cluster import AP, EU, SA, US, Cluster, started  # noqa: E402
+from hsm_clusters import seed_in  # noqa: E402
 from wire import Wire  # noqa: E402
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -37,7 +38,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three regions of three nodes, shared by all tests."""
     directory = tmp_path_factory.mktemp("cluster")
-    with started(Cluster(directory, (US, EU, AP), nodes_per_region=3)) as cluster:
+    with started(Cluster(directory, (US, EU, AP), 3, seed=seed_in(directory))) as cluster:
         yield cluster
 
 
@@ -45,7 +46,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 def own_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Four regions of one node, for the tests of one file to cut up and to age."""
     directory = tmp_path_factory.mktemp("own-cluster")
-    with started(Cluster(directory, (US, EU, AP, SA), nodes_per_region=1)) as cluster:
+    with started(Cluster(directory, (US, EU, AP, SA), 1, seed=seed_in(directory))) as cluster:
         yield cluster
 
 

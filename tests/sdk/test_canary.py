@@ -29,6 +29,7 @@ from calls import (
     replicate,
 )
 from cluster import ACCOUNT, EU, US, Cluster, started
+from hsm_clusters import LISTED
 from test_seed import allowing
 from xks_proxy import ACCESS_KEY_ID, HOST, PATH, ExternalKey, XksProxy
 
@@ -166,7 +167,7 @@ def seed(credentials: dict[str, str]) -> dict:
         "root": {"access_keys": [{"id": "AKIAROOT", "secret": credentials["root"]}]},
         "roles": [{"name": "ops", "policies": [allowing("kms:ListKeys")], "sessions": [session]}],
     }
-    return {"version": 1, "authorization": "enforced", "accounts": [account]}
+    return {"version": 1, "authorization": "enforced", "accounts": [account], **LISTED}
 
 
 @pytest.fixture

@@ -1,5 +1,4 @@
-"""Custom key stores on CloudHSM clusters, which are simulated: every well-formed
-cluster ID is an active cluster."""
+"""Custom key stores on CloudHSM clusters, which are simulated: those exist that the seed lists."""
 
 import pytest
 
@@ -161,7 +160,7 @@ def test_names_and_clusters_are_used_once(kms):
     assert code("once", "cluster-twiceaaaaaa") == "CustomKeyStoreNameInUseException"
     assert code("twice", "cluster-onceaaaaaaa") == "CloudHsmClusterInUseException"
     with refused("CloudHsmClusterNotFoundException", ""):
-        create_store(kms, "new", "cluster-missingaaaa", TrustAnchorCertificate="no certificate")
+        create_store(kms, "new", "cluster-abcdefghijk", TrustAnchorCertificate="no certificate")
     with refused("CloudHsmClusterNotActiveException", "Cluster is not active."):
         create_store(kms, "new", "cluster-inactiveaaa")
     assert code("new", "cluster-brokenaaaaa") == "CloudHsmClusterInvalidConfigurationException"

@@ -43,17 +43,18 @@ def test_a_grant_lets_another_account_use_a_key(kms, other, key):
     kms.encrypt(KeyId=key["Arn"], Plaintext=b"x", GrantTokens=[made["GrantToken"]])
 
 
-def test_an_encryption_context_constraint_has_to_be_met(kms, other, key):
+@pytest.mark.parametrize(("kind", "more"), [("Subset", {"purpose": "test"}), ("Equals", {})])
+def test_an_encryption_context_constraint_has_to_be_met(kms, other, key, kind, more):
     kms.create_grant(
         KeyId=key["KeyId"],
         GranteePrincipal=OTHER_ROOT,
         Operations=["Encrypt"],
-        Constraints={"EncryptionContextSubset": {"department": "it"}},
+        Constraints={f"EncryptionContext{kind}": {"department": "it"}},
     )
     with refused("AccessDeniedException"):
         other.encrypt(KeyId=key["Arn"], Plaintext=b"x")
     for name in ("department", "Department"):
-        context = {name: "it", "purpose": "test"}
+        context = {name: "it", **more}
         other.encrypt(KeyId=key["Arn"], Plaintext=b"x", EncryptionContext=context)
     with refused("AccessDeniedException"):
         other.encrypt(KeyId=key["Arn"], Plaintext=b"x", EncryptionContext={"department": "IT"})

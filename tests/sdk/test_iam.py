@@ -110,6 +110,19 @@ def test_a_role_may_do_what_its_policies_say_although_everybody_else_may_do_ever
         assert admin.decrypt(CiphertextBlob=encrypted)["Plaintext"] == b"x"
 
 
+def test_a_session_token_gives_a_user_no_more_rights(own_cluster, iam, key):
+    arn = iam.create_user(UserName="looks")["User"]["Arn"]
+    narrow = document(policy("Allow", "kms:DescribeKey"))
+    iam.put_user_policy(UserName="looks", PolicyName="own", PolicyDocument=narrow)
+    own = keys_of(iam.create_access_key(UserName="looks"))
+    session = keys_of(client(own_cluster, "sts", **own).get_session_token())
+    assert client(own_cluster, "sts", **session).get_caller_identity()["Arn"] == arn
+    kms = client(own_cluster, "kms", **session)
+    assert kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"] == key
+    with refused("AccessDeniedException"):
+        kms.encrypt(KeyId=key, Plaintext=b"x")
+
+
 def test_sts_knows_a_session(own_cluster, iam, sts):
     role = make_role(iam, "known")
     answer = sts.assume_role(RoleArn=role, RoleSessionName="it")

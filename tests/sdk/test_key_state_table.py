@@ -13,6 +13,7 @@ from botocore.exceptions import ClientError
 import key_states
 from calls import create_key
 from cluster import ACCOUNT, AP, EU, US, Cluster, started
+from hsm_clusters import seed_in
 from departures import UNSERVED
 from specimens import (
     AGREEMENT,
@@ -185,7 +186,7 @@ def alias_of_another(it: Specimen) -> str:
 def specimens(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Specimens]:
     """Keys in states, on a cluster of their own: some need faults that stay."""
     directory = tmp_path_factory.mktemp("key-states")
-    with started(Cluster(directory, (US, EU, AP), nodes_per_region=1)) as cluster:
+    with started(Cluster(directory, (US, EU, AP), 1, seed=seed_in(directory))) as cluster:
         yield Specimens(cluster)
 
 

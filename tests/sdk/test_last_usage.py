@@ -10,7 +10,7 @@ def usage(kms, key_id: str) -> dict:
 
 def test_a_key_that_was_never_used_says_since_when_it_is_watched(kms):
     key = create_key(kms)
-    answer = kms.get_key_last_usage(KeyId=key["KeyId"])
+    answer = kms.get_key_last_usage(KeyId=key["Arn"])
     assert members(answer) == {"KeyId", "KeyLastUsage", "TrackingStartDate", "KeyCreationDate"}
     assert answer["KeyId"] == key["KeyId"]
     assert answer["KeyLastUsage"] == {}

@@ -15,6 +15,7 @@ from botocore.exceptions import ClientError
 import key_states
 from calls import ANCHOR, create_key, describe, import_material, new_material, replicate
 from cluster import ACCOUNT, EU, US, Cluster, started
+from hsm_clusters import LISTED
 from operations import ANY, OPERATIONS, OWN, PRIMARY
 from specimens import IMPORTED, SYMMETRIC, Kind, Specimen
 from test_key_state_table import CALLS, CHANGES_THE_KEY, KINDS, POLICY
@@ -124,7 +125,7 @@ def enforced(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Enforced]:
             {"id": OTHER_ACCOUNT, "users": [guest]},
         ],
     }
-    seed = write(directory, document)
+    seed = write(directory, document | LISTED)
     with started(Cluster(directory, (US, EU), nodes_per_region=1, seed=seed)) as cluster:
         yield Enforced(cluster)
 

@@ -24,6 +24,7 @@ from asymmetric import (
     pkcs8,
     verification,
 )
+from calls import create_key, refused
 from cluster import ACCOUNT, CALL_S, EU, US, Cluster, binary, started
 from schema import KEY_MANAGEMENT, Schema, Signer
 
@@ -289,6 +290,15 @@ def test_an_account_finds_and_uses_the_keys_that_are_shared_with_it(seeded):
     assert shared == {"KeyId": PLAIN, "KeyArn": f"arn:aws:kms:{US}:{ACCOUNT}:key/{PLAIN}"}
     sealed = consumer.encrypt(KeyId=shared["KeyArn"], Plaintext=b"hello")["CiphertextBlob"]
     assert owner.decrypt(CiphertextBlob=sealed)["Plaintext"] == b"hello"
+
+    own, both = create_key(consumer)["KeyId"], ["SELF", "OTHER_ACCOUNTS_VIA_RAM"]
+    first = consumer.list_keys(ResourceOwners=both)
+    assert [it["KeyId"] for it in first["Keys"]] == [own]
+    assert consumer.list_keys(ResourceOwners=both, Marker=first["NextMarker"])["Keys"] == [shared]
+    with refused("InvalidMarkerException"):
+        consumer.list_keys(Marker=first["NextMarker"])
+    with refused("NotFoundException"):
+        consumer.get_key_policy(KeyId=own, PolicyName="AWS_RAM")
 
 
 def test_a_federated_user_is_of_an_account_that_the_seed_lists(seeded):

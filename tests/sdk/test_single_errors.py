@@ -10,6 +10,7 @@ import pytest
 
 from calls import ANCHOR, create_key, encrypt, eventually, key_store, refused
 from cluster import ACCOUNT, EU, SA, US
+from hsm_clusters import cluster_id
 from test_key_state_table import POLICY
 
 ROOT = f"arn:aws:iam::{ACCOUNT}:root"
@@ -129,7 +130,7 @@ def create_store(kms, name: str, **other) -> str:
     """A key store on a cluster of its own."""
     settings = {
         "CustomKeyStoreName": name,
-        "CloudHsmClusterId": f"cluster-{name:a<13}",
+        "CloudHsmClusterId": cluster_id(name),
         "TrustAnchorCertificate": ANCHOR,
         "KeyStorePassword": "kmsuser-password",
     }
@@ -156,13 +157,13 @@ def test_an_account_has_ten_key_stores_in_a_region(own_cluster):
     ("error", "change"),
     [
         ("CustomKeyStoreNameInUseException", {"NewCustomKeyStoreName": "other"}),
-        ("CloudHsmClusterNotFoundException", {"CloudHsmClusterId": "cluster-missingaaaaaa"}),
-        ("CloudHsmClusterNotActiveException", {"CloudHsmClusterId": "cluster-inactiveaaaaa"}),
+        ("CloudHsmClusterNotFoundException", {"CloudHsmClusterId": cluster_id("missing")}),
+        ("CloudHsmClusterNotActiveException", {"CloudHsmClusterId": cluster_id("inactive")}),
         (
             "CloudHsmClusterInvalidConfigurationException",
-            {"CloudHsmClusterId": "cluster-brokenaaaaaaa"},
+            {"CloudHsmClusterId": cluster_id("broken")},
         ),
-        ("CloudHsmClusterNotRelatedException", {"CloudHsmClusterId": "cluster-strangeraaaaa"}),
+        ("CloudHsmClusterNotRelatedException", {"CloudHsmClusterId": cluster_id("stranger")}),
     ],
 )
 def test_a_key_store_cannot_become_what_it_cannot_be(stores, error, change):

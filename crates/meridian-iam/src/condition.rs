@@ -72,8 +72,8 @@ impl Condition {
                 ..
             } => {
                 let mut each = values.iter().map(|value| operator.holds(value, facts));
-                // fidelity: assumed, for several values and no quantifier: of one value,
-                // and an opposite of all.
+                // fidelity: assumed, without ForAllValues and ForAnyValue a condition on several
+                // values has to hold for one of them, and a negated one for all.
                 match quantifier {
                     Quantifier::All => each.all(|holds| holds),
                     Quantifier::Any => each.any(|holds| holds),

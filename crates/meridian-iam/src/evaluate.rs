@@ -69,7 +69,7 @@ pub fn evaluate(query: &Query<'_>) -> Decision {
     let facts = EvaluationInput { query };
     let key = query.key_policy.map(|policy| policy.says(&facts));
     if key.is_some_and(|says| says.denies) {
-        // fidelity: assumed, which Deny AWS names if both policies have one.
+        // fidelity: assumed, if key policy and identity policy both deny, AWS names the key policy.
         return Decision::Denied(Reason::KeyPolicyDenies);
     }
     let decided = key.is_some_and(|says| says.allows == Naming::Directly) && !is_foreign(query);

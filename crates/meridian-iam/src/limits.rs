@@ -29,8 +29,7 @@ pub fn evaluate_within(query: &Query<'_>, limits: &[Limit]) -> Decision {
         return decision;
     }
     let input = EvaluationInput { query };
-    // fidelity: assumed, that a key policy or a grant that names a session or a user itself does not
-    // lift these limits. AWS documents that it does in some cases.
+    // Stricter than AWS, which lifts them where a key policy names the session or the user itself.
     for limit in limits {
         let mut says = MatchingStatements::default();
         for policy in &limit.policies {

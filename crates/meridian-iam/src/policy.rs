@@ -73,7 +73,8 @@ impl PolicyDocument {
         let statements = statements?;
         let mut sids = BTreeSet::new();
         let mut given = statements.iter().filter_map(|it| it.sid.as_deref());
-        // fidelity: assumed for key policies; IAM documents it for all policies.
+        // fidelity: assumed, a key policy may not have the same Sid twice, as IAM documents it for
+        // its own policies.
         match given.find(|sid| !sid.is_empty() && !sids.insert(*sid)) {
             Some(sid) => Err(PolicyError::syntax(format!("the Sid {sid} is there twice"))),
             None => Ok(PolicyDocument { statements }),

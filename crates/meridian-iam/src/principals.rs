@@ -80,7 +80,8 @@ impl Principals {
                 each.max().unwrap_or_default()
             }
             Principals::NotIn(named) => {
-                // fidelity: assumed, for an Allow too. A user is also its account,
+                // fidelity: assumed, NotPrincipal works in an Allow as in a Deny.
+                // A user is also its account,
                 // and a session its role: who is excepted has to be excepted under
                 // every name.
                 let excepted = |name: &Named| named.contains(name);

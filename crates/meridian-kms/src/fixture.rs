@@ -183,7 +183,7 @@ impl TestRegion {
             leader: 0,
             behind: None,
             answer: None,
-            clusters: BTreeSet::new(),
+            clusters: ('a'..='z').map(key_stores::cluster_id).collect(),
             attestation_root: None,
             proxy: |_| ProxyAnswer::Unreachable,
             tokens_expire_after_ms: None,

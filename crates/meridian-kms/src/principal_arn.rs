@@ -45,7 +45,7 @@ pub(crate) fn read(text: &str, place: Place, region: &RegionName) -> Result<Stri
     }
     Err(match place {
         Place::Grantee => invalid("GranteePrincipal does not refer to a valid principal.".into()),
-        // fidelity: assumed, by what AWS says of the grantee.
+        // fidelity: assumed, a wrong RetiringPrincipal is refused in the words for a wrong grantee.
         Place::Retiring => invalid("RetiringPrincipal does not refer to a valid principal.".into()),
         Place::ListedGrantee => invalid("Input does not refer to a valid principal".into()),
         Place::ListedRetiring => {

@@ -43,7 +43,7 @@ pub struct Seed {
     /// Accounts and their principals.
     #[serde(default)]
     pub accounts: Vec<Account>,
-    /// IDs of the CloudHSM clusters that exist, for custom key stores. Default: every ID.
+    /// IDs of the CloudHSM clusters that exist, for custom key stores.
     #[serde(default)]
     pub cloud_hsm_clusters: BTreeSet<String>,
     /// Keys.

@@ -18,6 +18,15 @@ const KNOWN: &str = "\
 | what its own clients and others expect | `test_encryption_sdk.py`, `test_js.py`, `test_tink.py`, `test_sops.py`, `test_vault.py`, `test_pymongo.py`, `test_opentofu.py`, `test_ansible.py` |
 ";
 
+/// Where AWS's answer is known, and Meridian's is another.
+const DIFFERENCES: &str = "\
+- There is no CloudFormation, and no API of CloudHSM.
+- ListAliases shows every `alias/aws/…` without a key until DescribeKey names it. In an account that
+  has been in use, some have one.
+- A session policy or a permissions boundary limits a caller also where a key policy names that
+  session or user itself. AWS lifts the limit there.
+";
+
 /// A choice: where it is made, and what the comment says besides the mark.
 #[derive(Debug, PartialEq, Eq)]
 struct Choice {
@@ -74,8 +83,14 @@ fn list(choices: &[Choice]) -> String {
         "# Where AWS is silent\n\n\
          Meridian answers as AWS KMS does, as far as that is documented or was seen.\n\
          Unmodified clients check it, in `tests/sdk`:\n\n{KNOWN}\n\
-         Where neither says what happens, it had to choose. Choices: {}, collected from\n\
-         the marks in the code by\n\n    {UPDATE}\n",
+         ## Known differences\n\n{DIFFERENCES}\n\
+         ## Assumptions\n\n\
+         Where nothing is documented and nothing was seen, Meridian had to choose. To settle a\n\
+         choice, make the call that it describes on a real account, and put the answer into\n\
+         `test_recorded_answers.py`. For an audit record that takes a trail of CloudTrail, for a key\n\
+         store a CloudHSM cluster or an XKS proxy, and for an attestation a Nitro enclave. Only AWS\n\
+         can settle how it computes IDs and what the bytes of a ciphertext mean.\n\n\
+         Choices: {}, collected from the marks in the code by\n\n    {UPDATE}\n",
         choices.len()
     );
     for file in choices.chunk_by(|one, next| one.path == next.path) {

@@ -48,6 +48,7 @@ impl Region {
         let own = cx.caller.account;
         let Some(key) = self.key_by_id(own, id) else {
             // Judged as somebody else's: a stranger does not hear whether it exists.
+            // fidelity: assumed, Decrypt without KeyId is refused in the same words as with one.
             let account = own.next().unwrap_or_default();
             let elsewhere = KeyRef { account, id }.arn(self.name());
             return Err(self.denied_as(Subject::Ciphertext, cx, action, &elsewhere));
@@ -92,6 +93,8 @@ impl Region {
         match own {
             true => decided,
             // As if the key did not exist, also where its policy denies it.
+            // fidelity: assumed, a key of another account is refused in the words that were seen
+            // for an account that cannot exist.
             false => decided.map_err(|_| self.denied_as(subject, cx, action, &arn)),
         }
     }

@@ -19,7 +19,7 @@ pub struct Known<'a> {
     pub directory: &'a Directory,
     /// The accounts of the seed as IAM takes them over.
     pub seeded: &'a BTreeMap<AccountId, Arc<Account>>,
-    /// The CloudHSM clusters of the seed. If it lists none, every ID is taken.
+    /// The CloudHSM clusters of the seed.
     pub clusters: &'a BTreeSet<String>,
 }
 

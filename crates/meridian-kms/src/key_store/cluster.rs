@@ -20,35 +20,24 @@ pub struct Cluster {
     pub password: SealedSecret,
 }
 
-// fidelity: assumed, there are no CloudHSM clusters: every cluster ID that the seed
-// lists, or every well-formed one if it lists none, is an active cluster that shares its
-// backups with all others, but for IDs that
-// begin with `cluster-missing` (CloudHsmClusterNotFoundException),
+// fidelity: assumed, there are no CloudHSM clusters: every cluster ID that the seed lists is an
+// active cluster that shares its backups with all others, but for IDs that begin with
 // `cluster-inactive` (CloudHsmClusterNotActiveException), `cluster-broken`
 // (CloudHsmClusterInvalidConfigurationException) and `cluster-stranger`
 // (CloudHsmClusterNotRelatedException on update). Any PEM certificate is its trust
 // anchor. A password of kmsuser that begins with `wrong` fails to connect with
 // INVALID_CREDENTIALS.
-const MISSING: &str = "cluster-missing";
 const INACTIVE: &str = "cluster-inactive";
 const BROKEN: &str = "cluster-broken";
 const STRANGER: &str = "cluster-stranger";
 const WRONG_PASSWORD: &[u8] = b"wrong";
 
 impl Cluster {
-    /// Is the cluster one of those that a seed lists, if it lists any?
+    /// Is the cluster one of those that the seed lists?
     pub(crate) fn check_listed(&self, listed: &BTreeSet<String>) -> Result<(), KmsError> {
-        match listed.is_empty() || listed.contains(&self.id) {
+        match listed.contains(&self.id) {
             true => Ok(()),
             false => Err(KmsError::bare(ErrorCode::CloudHsmClusterNotFoundException)),
-        }
-    }
-
-    /// Can the cluster exist?
-    pub(crate) fn check_exists(&self) -> Result<(), KmsError> {
-        match self.id.starts_with(MISSING) {
-            true => Err(KmsError::bare(ErrorCode::CloudHsmClusterNotFoundException)),
-            false => Ok(()),
         }
     }
 

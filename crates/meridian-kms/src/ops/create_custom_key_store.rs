@@ -82,7 +82,6 @@ fn check(region: &Region, change: &Change) -> Result<(), KmsError> {
     region.check_key_store_quota(change.store.account)?;
     region.check_key_store_name(&change.store, &change.name)?;
     if let Backing::Cluster(cluster) = &change.backing {
-        cluster.check_exists()?;
         region.check_backing_is_free(&change.store, &change.backing)?;
         cluster.check_ready()?;
         return cluster.check_trust_anchor();
@@ -234,13 +233,13 @@ mod tests {
     fn the_id_of_a_cluster_says_what_is_wrong_with_it() {
         let mut us = TestRegion::new("us-east-1");
         for (id, answer) in [
-            ("cluster-missingaaaaa", "CloudHsmClusterNotFoundException"),
             ("cluster-inactiveaaaa", "CloudHsmClusterNotActiveException"),
             (
                 "cluster-brokenaaaaaa",
                 "CloudHsmClusterInvalidConfigurationException",
             ),
         ] {
+            us.clusters.insert(id.into());
             let refused = us.create_key_store_as(|request| {
                 request.cloud_hsm_cluster_id = Some(id.into());
             });
@@ -255,7 +254,6 @@ mod tests {
     #[test]
     fn clusters_that_a_seed_does_not_list_are_not_there() {
         let mut us = TestRegion::new("us-east-1");
-        us.clusters.insert("cluster-aaaaaaaaaaa".into());
         let mut create = |id: &str| {
             let created = us.create_key_store_as(|request| {
                 request.cloud_hsm_cluster_id = Some(id.into());

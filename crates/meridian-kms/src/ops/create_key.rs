@@ -175,7 +175,7 @@ fn spec_and_usage(request: &CreateKeyRequest) -> Result<(KeySpec, KeyUsage), Kms
 
 /// Post-quantum keys cannot be imported (AWS KMS Developer Guide, "Importing
 /// key material", for ML-DSA).
-// fidelity: assumed for ML-KEM.
+// fidelity: assumed, the same holds for ML-KEM.
 fn check_importable(origin: Origin, spec: KeySpec) -> Result<(), KmsError> {
     if origin != Origin::External || !spec.is_post_quantum() {
         return Ok(());

@@ -34,7 +34,8 @@ pub fn plan(
 ) -> Result<Planned<Change, DeleteImportedKeyMaterialResponse>, KmsError> {
     let key = region.admit(cx, OPERATION, &request.key_id)?;
     if request.key_material_id.is_some() && key.shared.spec != KeySpec::SymmetricDefault {
-        // fidelity: assumed, with the text of ImportKeyMaterial.
+        // fidelity: assumed, KeyMaterialId for a key that is not symmetric is refused with the
+        // text of ImportKeyMaterial.
         return Err(symmetric_only("keyMaterialId", key.shared.spec));
     }
     let material = request

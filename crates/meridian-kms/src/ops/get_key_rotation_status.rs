@@ -18,8 +18,8 @@ pub fn plan(
     // A key pending deletion says false, and gets its setting back on cancel. One that waits
     // for its replicas to go says what it is set to.
     let ends = matches!(key.deletion, Some(Deletion::At(_)));
-    // AWS turns it on for its managed keys some time after it has made them.
-    // fidelity: assumed, after a day.
+    // AWS turns rotation on for its managed keys some time after it has made them.
+    // fidelity: assumed, it does so after a day.
     let is_new = key.managed_for.is_some() && region.now() < key.created.plus_days(1);
     let automatic = key.shared.automatic.filter(|_| !ends && !is_new);
     let on_demand = key.shared.rotation.as_ref();

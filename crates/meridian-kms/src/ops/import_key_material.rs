@@ -85,7 +85,7 @@ pub fn plan(
         .and_then(|bytes| Material::read(key.shared.spec, bytes));
     let material = material.ok_or_else(|| {
         // Damaged, or not 32 bytes: recorded as one and the same answer.
-        // fidelity: assumed for private keys of another spec.
+        // fidelity: assumed, a private key of another spec gets it too.
         KmsError::bare(ErrorCode::InvalidCiphertextException)
     })?;
     let id = match key.shared.materials.last() {
@@ -189,7 +189,7 @@ fn effect(region: &Region, key: &Key, change: &Change) -> Result<ImportType, Kms
         // Which of several materials was meant cannot be known: the current
         // one is named.
         ImportType::Existing => Err(match key.shared.current() {
-            // fidelity: assumed for private keys.
+            // fidelity: assumed, another private key is refused as other symmetric material is.
             Some(current) => KmsError::unexpected_material(current.id),
             None => KmsError::bare(ErrorCode::IncorrectKeyMaterialException),
         }),

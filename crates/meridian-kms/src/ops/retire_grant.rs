@@ -86,7 +86,8 @@ fn allow(region: &Region, cx: &Context<'_>, key: &KeyRef, grant: &Grant) -> Resu
     let by_identity = || region.authorize_in_account(cx, OPERATION.action(), &arn);
     match retiring.unwrap_or_default().max(as_grantee) {
         Naming::Directly => return Ok(()),
-        // fidelity: assumed, who in an account may retire what the account may.
+        // fidelity: assumed, where a grant names an account, those in it may retire the grant whose
+        // own policies allow RetireGrant.
         Naming::ByAccount if by_identity().is_ok() => return Ok(()),
         Naming::ByAccount | Naming::Not => {}
     }

@@ -71,7 +71,6 @@ fn changed(region: &Region, change: &Change) -> Result<CustomKeyStore, KmsError>
         found.connection.must_be_disconnected()?;
     }
     if let (Backing::Cluster(cluster), Some(_)) = (&changed.backing, &update.cluster) {
-        cluster.check_exists()?;
         cluster.check_related()?;
         cluster.check_ready()?;
     }
@@ -211,6 +210,7 @@ mod tests {
         let key = us.create_in(&store);
         us.disconnect(&store).unwrap();
         us.pass(1000);
+        us.clusters.insert("cluster-strangeraaaa".into());
         let to = |us: &mut TestRegion, cluster: &str| {
             update(us, &store, |it| {
                 it.cloud_hsm_cluster_id = Some(cluster.into())

@@ -113,6 +113,5 @@ class NearClient(Client):
         return random.choice([f"127.0.0.1:{DOOR}", *(f"{it}:{CLIENTS}" for it in addresses)])
 
 
-def compose(*command: str) -> None:
-    file = FOLDER / "cluster.yaml"
-    sh("podman-compose", "--project-name", PROJECT, "--file", file, *command)
+def compose(*command: str, file: str = "cluster.yaml") -> None:
+    sh("podman-compose", "--project-name", PROJECT, "--file", FOLDER / file, *command)

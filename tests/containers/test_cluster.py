@@ -3,11 +3,12 @@
 import json
 import os
 import time
+from functools import partial
 
 import pytest
 
 from cluster import EU, US
-from containers import Containers, NearClient
+from containers import Containers, NearClient, compose
 from machines import sh, wait
 
 IMAGE_BYTES = 40_000_000
@@ -19,6 +20,19 @@ GOES_ON_S = 10.0
 
 def test_the_image_is_small(image: str):
     assert json.loads(sh("podman", "image", "inspect", image))[0]["Size"] < IMAGE_BYTES
+
+
+def test_one_container_keeps_its_keys_in_its_volume(image: str):
+    """Before the nine start, which take the same port."""
+    client, one = NearClient(Containers()), partial(compose, file="compose.yaml")
+    try:
+        one("up", "--detach")
+        key = client.insist(EU, "CreateKey")["KeyMetadata"]
+        one("down")
+        one("up", "--detach")
+        assert client.insist(EU, "DescribeKey", KeyId=key["KeyId"])["KeyMetadata"] == key
+    finally:
+        one("down", "--volumes")
 
 
 def test_no_node_runs_as_root(containers: Containers):

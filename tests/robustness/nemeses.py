@@ -82,6 +82,23 @@ def ended(machine: Machine) -> Iterator[None]:
 
 
 @contextmanager
+def misconfigured(machine: Machine) -> Iterator[None]:
+    """Its configuration mixes up the addresses of a neighbour and of another region's node."""
+    right = machine.config.read_text()
+    network, region, _ = machine.address.rsplit(".", 2)
+    node = machine.id % 3 + 1
+    neighbour, stranger = (f"{network}.{it}.{node}" for it in (region, int(region) % 3 + 1))
+    parts = (it.replace(stranger, neighbour) for it in right.split(neighbour))
+    with killed(machine):
+        machine.config.write_text(stranger.join(parts))
+    try:
+        yield
+    finally:
+        with killed(machine):
+            machine.config.write_text(right)
+
+
+@contextmanager
 def few_files(machine: Machine) -> Iterator[None]:
     """Its node may open no more files, and take no more connections."""
     assert machine.process is not None
@@ -176,6 +193,7 @@ ANYWHERE = {
 }
 # What a region gets over if it happens to one of its machines at a time.
 ONCE = {
+    "wrong address": misconfigured,
     "clock ahead": partial(wrong_clock, by="+40d"),
     "clock behind": partial(wrong_clock, by="-3d"),
     **{

@@ -2,14 +2,19 @@
 
 import os
 import random
+import shutil
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager
+from itertools import permutations
+from pathlib import Path
 
-from clients import Client
+import pytest
+
+from clients import Client, Journal, Worker
 from machines import REGIONS, Machines, wait
-from nemeses import ANYWHERE, BETWEEN, ONCE
+from nemeses import ANYWHERE, BETWEEN, ONCE, dropped
 
 SECONDS = float(os.environ.get("MERIDIAN_ATTACK_SECONDS", 600))
 # After each round everything heals, and the regions have to hear each other again.
@@ -18,10 +23,14 @@ LASTS_S = (1.0, 12.0)
 HEARS_S = 30.0
 
 
-def test_nothing_is_lost_while_attacks_overlap(machines: Machines):
+@pytest.fixture
+def draw() -> random.Random:
     seed = os.environ.get("MERIDIAN_SEED") or str(random.getrandbits(32))
     print(f"\nMERIDIAN_SEED={seed} repeats the order of these attacks")
-    draw = random.Random(seed)
+    return random.Random(seed)
+
+
+def test_nothing_is_lost_while_attacks_overlap(machines: Machines, draw: random.Random):
     attacks: Counter[str] = Counter()
     slowest = 0.0
     end = time.monotonic() + SECONDS
@@ -35,6 +44,42 @@ def test_nothing_is_lost_while_attacks_overlap(machines: Machines):
         machines.start_all()
     print(f"{attacks.total()} attacks: {dict(attacks)}")
     print(f"the regions heard each other again within {slowest:.1f} s")
+
+
+def test_a_region_that_is_put_back_under_attack_gets_its_rotations_again(
+    tmp_path: Path, draw: random.Random, request: pytest.FixtureRequest
+):
+    """In a cluster of its own: what only that region knew is lost, and other clients would miss it."""
+    machines = Machines(tmp_path, "10.12", nodes_per_region=3)
+    request.addfinalizer(machines.kill)
+    machines.start()
+    worker = Worker(Client(machines.all), Journal())
+    keys = [worker.create(*regions) for regions in permutations(REGIONS)]
+    restored = machines.of(draw.choice(REGIONS))
+    others = [it for it in machines.all if it not in restored]
+
+    def rotate() -> None:
+        for key in keys:
+            worker.rotate(key)
+            worker.encrypt(key)
+
+    for machine in restored:
+        machine.kill()
+        shutil.copytree(machine.data, tmp_path / "backup" / machine.name)
+    machines.start_all()
+    rotate()
+    with dropped(others, restored, part=50):
+        for machine in restored:
+            machine.kill()
+            shutil.rmtree(machine.data)
+            shutil.copytree(tmp_path / "backup" / machine.name, machine.data)
+        for machine in restored:
+            machine.start()
+        strike(machines, draw)
+    machines.start_all()
+    worker.journal.check(Client(machines.all))
+    rotate()
+    worker.journal.check(Client(machines.all))
 
 
 def strike(machines: Machines, draw: random.Random) -> list[str]:

@@ -1,8 +1,10 @@
 """What machines do to the processes on them."""
 
+import re
 import resource
 import socket
 import time
+from contextlib import suppress
 
 import pytest
 
@@ -11,9 +13,12 @@ from clients import Client
 from cluster import AP, EU, US
 from machines import DOOR, Machines, wait
 from nemeses import full, paused, wrong_clock
+from wire import CONTENT_TYPE
 
 # A region finds another leader within this time.
 GOES_ON_S = 5.0
+# A node that has answered is handed writes for a second, without being asked whether it hangs.
+TRUSTED_S = 1.5
 
 
 @pytest.mark.parametrize("leads", [pytest.param(False, marks=pytest.mark.short), True])
@@ -21,13 +26,13 @@ def test_calls_go_on_while_a_node_hangs(machines: Machines, leads: bool):
     leader = machines.leader(EU)
     hung = next(it for it in machines.of(EU) if (it is leader) == leads)
     client = Client(machines.of(US))
-    # Nobody knows what became of a write that a leader had when it hung.
-    write = client.insist if leads else client.call
     key = client.call(EU, "CreateKey")["KeyMetadata"]["KeyId"]
     with paused(hung):
-        slowest = 0.0
+        slowest, trusted_until = 0.0, time.monotonic() + TRUSTED_S
         for number in range(100):
             began = time.monotonic()
+            # Nobody knows what became of a write that the node was handed.
+            write = client.insist if leads or began < trusted_until else client.call
             write(EU, "UpdateKeyDescription", KeyId=key, Description=str(number))
             client.call(EU, "Encrypt", KeyId=key, Plaintext="aGk=")
             slowest = max(slowest, time.monotonic() - began)
@@ -75,24 +80,29 @@ def test_a_clock_that_is_ahead_makes_nothing_fall_due(machines: Machines):
 
 @pytest.mark.short
 def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(machines: Machines):
-    client = Client(machines.all, timeout_s=2)
+    client, impatient = Client(machines.all), Client(machines.all, timeout_s=2)
     key = client.call(EU, "CreateKey")["KeyMetadata"]["KeyId"]
     with full(*machines.of(EU)):
         described = {"KeyId": key, "Description": "x" * 8000}
         wait(
             "the disks are full",
-            lambda: not client.answers(EU, "UpdateKeyDescription", **described)
+            lambda: not impatient.answers(EU, "UpdateKeyDescription", **described)
             and any(it.gauges()["disk_full"] for it in machines.of(EU)),
             60,
         )
         for _ in range(20):
             client.call(EU, "Encrypt", KeyId=key, Plaintext="aGk=")
         assert all(it.runs() for it in machines.of(EU))
-    wait("writes", lambda: client.answers(EU, "UpdateKeyDescription", **described), 30)
+    wait("writes", lambda: impatient.answers(EU, "UpdateKeyDescription", **described), 30)
     for machine in machines.of(EU):
         machine.kill()
     machines.start_all()
     assert not any("is damaged" in it.said() for it in machines.of(EU))
+
+
+@pytest.mark.short
+def test_a_crash_leaves_no_memory_on_a_disk(machines: Machines):
+    assert resource.prlimit(machines.all[0].process.pid, resource.RLIMIT_CORE) == (0, 0)
 
 
 def test_strangers_who_only_begin_leave_room_for_others(machines: Machines):
@@ -100,18 +110,23 @@ def test_strangers_who_only_begin_leave_room_for_others(machines: Machines):
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     client = Client([crowded], timeout_s=5)
-    body = b"x" * (1 << 20)
-    begun = f"POST / HTTP/1.1\r\nHost: kms\r\nContent-Length: {len(body) + 1}\r\n\r\n".encode()
+    body = b"x" * ((1 << 20) - 1)
+    begun = (
+        f"POST / HTTP/1.1\r\nHost: kms\r\nContent-Type: {CONTENT_TYPE}\r\n"
+        f"X-Amz-Target: TrentService.Encrypt\r\nContent-Length: {len(body) + 1}\r\n\r\n"
+    ).encode()
     strangers = []
     try:
         for number in range(2500):
-            stranger = socket.create_connection((crowded.address, DOOR))
+            stranger = socket.create_connection((crowded.address, DOOR), timeout=30)
             strangers.append(stranger)
-            stranger.setblocking(False)
             if number < 1500:
-                stranger.send(begun + body)
+                with suppress(ConnectionError):
+                    stranger.sendall(begun + body)
         client.call(AP, "CreateKey")
         assert crowded.memory_bytes() < 500 << 20
+        print(f"the node holds {crowded.memory_bytes() >> 20} MiB")
+        assert re.search(r'dropped_total{reason="no_room"} [1-9]', crowded.get("/metrics")[1])
     finally:
         for stranger in strangers:
             stranger.close()

@@ -42,7 +42,7 @@ def test_the_console_where_callers_have_to_prove_who_they_are(tmp_path: Path):
     users = [user("idler", "kms:*"), user("admin", "kms:*", "meridian:ReadHistory")]
     account = {"id": ACCOUNT, "users": users}
     seed = write(tmp_path, {"version": 1, "authorization": "enforced", "accounts": [account]})
-    with started(Cluster(tmp_path, (US, EU), nodes_per_region=1, seed=seed)) as cluster:
+    with started(Cluster(tmp_path, (US, EU), 1, seed=seed, flags=("--tls",))) as cluster:
         look("signing_in", MERIDIAN_ENDPOINT=cluster.endpoint)
 
 

@@ -114,7 +114,7 @@ impl Acknowledged {
         let now = context.keys.get(&(key, call.region));
         let now = now.and_then(|it| it.material(&id));
         match now {
-            Some(it) if it.held && !it.expires && call.operation == IMPORT => {
+            Some(it) if it.held && it.expires.is_none() && call.operation == IMPORT => {
                 let imported = self.imported.entry(place).or_default();
                 imported.insert((id, it.registered));
             }
@@ -153,7 +153,10 @@ impl Acknowledged {
         };
         if let Some(imported) = self.imported.get_mut(&place) {
             // Imported once more, this time to expire.
-            imported.retain(|(id, _)| !key.material(id).is_some_and(|it| it.held && it.expires));
+            imported.retain(|(id, _)| {
+                !key.material(id)
+                    .is_some_and(|it| it.held && it.expires.is_some())
+            });
         }
         let name = context.name(region).clone();
         for it in self.imported.get(&place).into_iter().flatten() {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use meridian_crypto::MaterialId;
+use meridian_crypto::{KeySpec, MaterialId};
 use meridian_kms::Key;
 use meridian_kms::MaterialState;
 use meridian_kms::Origin;
 use meridian_kms::Role;
 use meridian_kms::Version;
-use meridian_kms::{KeyRef, KeyState, RegionName};
+use meridian_kms::{KeyRef, KeyState, RegionName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// One key as one region has it at one time.
@@ -30,6 +30,7 @@ pub struct KeySnapshot {
     pub version: Version,
     /// The region that is primary, as known here.
     pub primary: RegionName,
+    pub spec: KeySpec,
     /// Imported material?
     pub external: bool,
     /// The replicas by the version at which they joined.
@@ -54,8 +55,8 @@ pub struct MaterialSnapshot {
     pub registered: Version,
     /// Are its bytes here?
     pub held: bool,
-    /// Will its bytes be destroyed by time alone?
-    pub expires: bool,
+    /// When time alone destroys its bytes, or has destroyed them.
+    pub expires: Option<Timestamp>,
     /// Has it become current by a rotation?
     pub rotated: bool,
 }
@@ -69,10 +70,7 @@ impl KeySnapshot {
             state: material.state,
             registered: material.registered,
             held: key.sealed(&material.id).is_some(),
-            expires: key
-                .held
-                .get(&material.id)
-                .is_some_and(|held| held.expires.is_some()),
+            expires: key.held.get(&material.id).and_then(|held| held.expires),
             rotated: material.rotation.is_some(),
         });
         let reported = key.reports().iter().map(|(region, report)| {
@@ -88,6 +86,7 @@ impl KeySnapshot {
             enabled: key.enabled,
             version: shared.version,
             primary: shared.primary.clone(),
+            spec: shared.spec,
             external: shared.origin == Origin::External,
             replicas: shared.replicas.clone(),
             materials: materials.collect(),

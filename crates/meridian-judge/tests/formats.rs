@@ -42,6 +42,7 @@ fn key_snapshot() -> KeySnapshot {
         enabled: true,
         version,
         primary: region("us-east-1"),
+        spec: meridian_crypto::KeySpec::SymmetricDefault,
         external: true,
         replicas: BTreeMap::from([(eu.clone(), version)]),
         materials: vec![MaterialSnapshot {
@@ -49,7 +50,7 @@ fn key_snapshot() -> KeySnapshot {
             state: MaterialState::Current,
             registered: version,
             held: true,
-            expires: false,
+            expires: None,
             rotated: false,
         }],
         rotation: Some((Some(id), BTreeMap::from([(eu.clone(), version)]))),

@@ -36,7 +36,7 @@ fn saw(ids: &[MaterialId]) -> HistoryEvent {
             number: 1 + at as u64,
         },
         held: true,
-        expires: false,
+        expires: None,
         rotated: at > 0,
     };
     let key = KeySnapshot {
@@ -51,6 +51,7 @@ fn saw(ids: &[MaterialId]) -> HistoryEvent {
             number: ids.len() as u64,
         },
         primary: "us-east-1".parse().expect("a region"),
+        spec: meridian_crypto::KeySpec::SymmetricDefault,
         external: false,
         replicas: Default::default(),
         materials: ids.iter().enumerate().map(material).collect(),

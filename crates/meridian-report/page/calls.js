@@ -1,7 +1,7 @@
 // The calls of an application as lanes: answered ones stand on a line, the others hang from it.
 
 import { drawn, element } from "./dom.js";
-import { roundLength, step } from "./time.js";
+import { firstAfter, insert, roundLength, step } from "./time.js";
 import { count, duration, list, moment, percent } from "./words.js";
 
 /** Parts of an axis, at most. */
@@ -20,21 +20,23 @@ const SUM_MS = 10_000;
 /** Calls that ended longer ago than this are in the sums alone, and what refused them is forgotten. */
 export const KEPT_MS = 3_600_000;
 
-/** Adds calls that ended between two moments. Later ones are added later. */
+/** Adds calls that ended between two moments. */
 export function addCalls(lanes, region, operation, calls) {
   const name = `${region} ${operation}`;
   if (!lanes.has(name)) {
     lanes.set(name, { region, operation, calls: [], sums: [], finestMs: 1, keptFromMs: -Infinity });
   }
   const lane = lanes.get(name);
-  lane.calls.push(calls);
+  insert(lane.calls, calls, "to_ms");
   lane.finestMs = Math.max(lane.finestMs, calls.to_ms - calls.from_ms);
   while (lane.calls[0].to_ms < calls.to_ms - KEPT_MS) lane.keptFromMs = lane.calls.shift().to_ms;
   const from_ms = startOf(calls, SUM_MS);
-  if (lane.sums.at(-1)?.from_ms !== from_ms) {
-    lane.sums.push({ from_ms, to_ms: from_ms + SUM_MS, ...NONE });
+  let sum = lane.sums[firstAfter(lane.sums, from_ms, "from_ms") - 1];
+  if (sum?.from_ms !== from_ms) {
+    sum = { from_ms, to_ms: from_ms + SUM_MS, ...NONE };
+    insert(lane.sums, sum, "from_ms");
   }
-  add(lane.sums.at(-1), calls);
+  add(sum, calls);
 }
 
 const NONE = { answered: 0, refused: 0, unknown: 0 };
@@ -50,7 +52,7 @@ const startOf = ({ from_ms, to_ms }, lengthMs) =>
   Math.floor((from_ms + to_ms) / 2 / lengthMs) * lengthMs;
 
 /** The calls of an axis in buckets: a lane for each region and operation, or for each region. */
-export function lanesOf(calls, axis) {
+export function lanesOf({ calls, regions }, axis) {
   const shown = [...calls.values()].filter(({ sums }) => {
     const last = sums.findLast((it) => it.from_ms <= axis.toMs);
     return last && axis.shows(last);
@@ -76,15 +78,13 @@ export function lanesOf(calls, axis) {
   // In each region the operation that was called first comes first.
   lanes.sort(
     (one, other) =>
-      byName(one.region, other.region) || one.buckets[0].at_ms - other.buckets[0].at_ms,
+      regions.indexOf(one.region) - regions.indexOf(other.region) ||
+      one.buckets[0].at_ms - other.buckets[0].at_ms,
   );
   return { bucketMs, lanes };
 }
 
 const inOrder = (buckets) => [...buckets.values()].sort((one, other) => one.at_ms - other.at_ms);
-
-/** A browser needs 10 ms to get ready for `localeCompare`. */
-const byName = (one, other) => (one < other ? -1 : Number(one > other));
 
 function addTo(buckets, calls, bucketMs) {
   const at_ms = startOf(calls, bucketMs);
@@ -94,8 +94,8 @@ function addTo(buckets, calls, bucketMs) {
 }
 
 /** The lanes as rows of a picture. */
-export function callRows({ calls, refusals }, axis) {
-  const { bucketMs, lanes } = lanesOf(calls, axis);
+export function callRows(cluster, axis) {
+  const { bucketMs, lanes } = lanesOf(cluster, axis);
   return lanes.map((lane, at) => {
     const sum = (how) => lane.buckets.reduce((sum, it) => sum + it[how], 0);
     const answered = sum("answered");
@@ -112,7 +112,7 @@ export function callRows({ calls, refusals }, axis) {
       items: lane.buckets.map((bucket) => ({
         from_ms: bucket.at_ms,
         to_ms: bucket.at_ms + bucketMs,
-        words: () => bucketWords(lane, bucket, bucketMs, refusals),
+        words: () => bucketWords(lane, bucket, bucketMs, cluster.refusals),
       })),
     };
   });

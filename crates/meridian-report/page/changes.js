@@ -46,7 +46,9 @@ function bytes(old, now) {
       const isNew = now.author && !isIn(old.materials, it);
       return { type: "ImportKeyMaterial", material: it.id, isNew };
     }),
-    ...lost.map(({ id, expires }) => {
+    ...lost.map(({ id }) => {
+      // Material that has expired keeps its date, and material that was deleted does not.
+      const expires = now.materials.find((it) => it.id === id)?.expires;
       // Pending material that the primary region deletes is gone everywhere.
       const isForgotten = !now.author && !isIn(now.materials, { id });
       const type = isForgotten ? "forgot" : expires ? "expired" : "DeleteImportedKeyMaterial";

@@ -3,6 +3,7 @@
 
 import { addCalls, KEPT_MS } from "./calls.js";
 import { changes } from "./changes.js";
+import { insert } from "./time.js";
 
 /** A cluster of which nothing is known but its regions. */
 export function nothing(regions = []) {
@@ -93,14 +94,14 @@ const LEARN = {
 
   refused(cluster, { at_ms, region, operation, code, message }) {
     const where = cluster.regions[region];
-    cluster.refusals.push({ at_ms, region: where, operation, code, cause: message });
+    insert(cluster.refusals, { at_ms, region: where, operation, code, cause: message });
     while (cluster.refusals[0].at_ms < at_ms - KEPT_MS) cluster.refusals.shift();
   },
 };
 
 function note(cluster, { at_ms, region, key }, changes) {
   for (const it of changes) {
-    cluster.changes.push({ at_ms, region: cluster.regions[region], key, ...it });
+    insert(cluster.changes, { at_ms, region: cluster.regions[region], key, ...it });
   }
 }
 

@@ -17,6 +17,8 @@ export function nearest(items, ms, reachMs = Infinity) {
 export function moved(rows, cursor, key) {
   const filled = rows.flatMap((items, row) => (items.length ? [row] : []));
   if (!filled.length) return undefined;
+  // What somebody was at may have left the picture.
+  if (cursor && !rows[cursor.row]?.[cursor.item]) return moved(rows, undefined, key);
   const { row, item } = cursor ?? { row: filled[0], item: -1 };
   const last = rows[row].length - 1;
   const at = (to) => ({ row, item: Math.min(last, Math.max(0, to)) });

@@ -18,8 +18,8 @@ export function found(cluster, text, ms) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return keysByChange(cluster).filter((life) => {
     const spans = keyAt(life, ms);
-    const states = spans.map((it) => it?.state ?? "").join(" ");
-    const names = `${life.key} ${keyAlias(life) ?? ""} ${states}`.toLowerCase();
+    const inRegions = spans.map((it) => [it?.state, it?.snapshot.aliases]);
+    const names = [life.key, keyAlias(life), inRegions].flat(Infinity).join(" ").toLowerCase();
     return words.every((word) =>
       word === "stuck" ? isStuck(cluster, life, spans) : names.includes(word),
     );
@@ -76,7 +76,11 @@ export function finder(look) {
       event.preventDefault();
       all[(all.indexOf(document.activeElement) + by + all.length) % all.length].focus();
     }
-    if (event.key === "Enter" && document.activeElement === input) all[1]?.click();
+    if (event.key === "Enter" && document.activeElement === input) {
+      // Or it would press the button that has opened this, too.
+      event.preventDefault();
+      all[1]?.click();
+    }
   });
   // A click beside it closes it.
   dialog.addEventListener("click", (event) => event.target === dialog && dialog.close());

@@ -7,6 +7,7 @@ import { effectWords, placeWords } from "./effects.js";
 import { profile } from "./faults.js";
 import { materialName } from "./material.js";
 import { timeless } from "./refusals.js";
+import { firstAfter } from "./time.js";
 import { count, duration, keyName, short } from "./words.js";
 
 const WORDS = {
@@ -82,16 +83,6 @@ export function happenings(cluster, ms, lengths) {
 function near(list, ms, { before, after }) {
   const next = firstAfter(list, ms);
   return list.slice(Math.max(0, next - before), next + after);
-}
-
-function firstAfter(list, ms) {
-  let [from, to] = [0, list.length];
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (list[middle].at_ms > ms) to = middle;
-    else from = middle + 1;
-  }
-  return from;
 }
 
 /** Faults as they begin and end; those of a profile are one. */

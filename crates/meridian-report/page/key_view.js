@@ -16,7 +16,8 @@ const CELLS = {
 /** The heading, which chooses another key, the table of its materials, and sentences. */
 export function keyView(cluster, life, ms, find) {
   const spans = cluster.regions.map((_, place) => keyAt(life, ms)[place]);
-  const agreed = isAgreed(cluster.regions, spans);
+  const isOneState = new Set(spans.filter(Boolean).map((it) => it.state)).size === 1;
+  const agreed = isOneState && isAgreed(cluster.regions, spans);
   const told = situation(cluster.regions, life, spans);
   return [
     element(
@@ -54,6 +55,9 @@ function materials(life, spans) {
       element("code", { class: "soft", title: row.id }, short(row.id)),
       ` ${row.words}`,
     ],
-    ...row.cells.map((it) => element("span", { class: CELLS[it][1] }, CELLS[it][0])),
+    ...row.cells.map((it, place) => [
+      element("span", { class: CELLS[it][1] }, CELLS[it][0]),
+      row.notes[place].map((note) => element("small", { class: "soft" }, note)),
+    ]),
   ]);
 }

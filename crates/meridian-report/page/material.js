@@ -26,6 +26,7 @@ export function matrix(life, spans) {
       state: told.state,
       words: STATES[told.state] ?? told.state,
       cells: spans.map((span) => cell(span, id)),
+      notes: spans.map((span) => notes(materialIn(span, id), told)),
     };
   });
 }
@@ -42,6 +43,17 @@ function cell(span, id) {
   return material.held ? "has" : "missing";
 }
 
+/** What else a region says of a material: a state that is not the primary's, and when it expires. */
+function notes(material, told) {
+  if (!material) return [];
+  const { state, expires, held } = material;
+  const date = expires && new Date(expires).toISOString().slice(0, 16).replace("T", " ");
+  return [
+    state !== told.state && `${STATES[state]} here`,
+    date && `${held ? "expires" : "expired"} ${date} UTC`,
+  ].filter(Boolean);
+}
+
 /** What is going on between the regions of a key, in sentences; the first one matters most. */
 export function situation(regions, life, spans) {
   const author = spans.findIndex((it) => it?.snapshot.author);
@@ -54,6 +66,7 @@ export function situation(regions, life, spans) {
   const others = members.map((name) => regions.indexOf(name));
   const name = (id) => `${materialName(life, id)} (${short(id)})`;
   return [
+    ...lacking(regions, spans, name),
     ...rotation(snapshot, name),
     ...pending(regions, spans, snapshot, { author, others, name }),
     ...behind(regions, spans, snapshot, others),
@@ -61,6 +74,18 @@ export function situation(regions, life, spans) {
       `${snapshot.handing_over_to} is about to become the primary region.`,
     snapshot.external && !snapshot.materials.length && "It waits for its first key material.",
   ].filter(Boolean);
+}
+
+/** Regions that cannot use the key, because they lack a material that has encrypted. */
+function lacking(regions, spans, name) {
+  return spans.flatMap((span, place) => {
+    if (span?.state !== "PendingImport") return [];
+    const used = span.snapshot.materials.filter((it) => !it.state.startsWith("PENDING"));
+    const names = used.filter((it) => !it.held).map((it) => name(it.id));
+    return names.length
+      ? [`${regions[place]} cannot use the key until it has imported ${list(names)}.`]
+      : [];
+  });
 }
 
 function rotation({ rotation }, name) {

@@ -5,6 +5,9 @@ import { profile } from "./faults.js";
 import { keyName } from "./words.js";
 import { span } from "./writing.js";
 
+/** Every fault of a scenario has to end. */
+const STILL_ACTIVE_FOR = "30s";
+
 const KEY = ({ id }) => ({ KeyId: id });
 const CIPHERTEXT = { with: () => ({ as: "ciphertext" }), step: "encrypt" };
 
@@ -59,6 +62,7 @@ export const CALLS = {
   CancelKeyDeletion: { step: "cancel" },
   DescribeKey: { step: "describe" },
   Encrypt: { input: ({ id }) => ({ KeyId: id, Plaintext: "aGVsbG8=" }), ...CIPHERTEXT },
+  Decrypt: { input: ({ id }) => ({ KeyId: id, CiphertextBlob: "fileb://ciphertext.bin" }) },
   GenerateDataKey: { input: ({ id }) => ({ KeyId: id, KeySpec: "AES_256" }), ...CIPHERTEXT },
 };
 
@@ -97,11 +101,11 @@ export function step(cluster, it, nameOf = label) {
   const { type, region, fault } = it;
   // A scenario names a profile, and not in a step.
   if (fault && profile(fault)) return undefined;
-  if (type === "fault began") {
+  // Its beginning and its end are one step.
+  if (fault) {
     const lasted = fault.ended_ms && span(Math.max(1, fault.ended_ms - fault.began_ms));
-    return { for: lasted ?? undefined, fault: fault.fault };
+    return { for: lasted ?? STILL_ACTIVE_FOR, fault: fault.fault };
   }
-  if (type === "fault ended") return { heal: "all" };
   const life = cluster.keys.get(it.key);
   const key = life ? nameOf(life) : (it.id ?? (type === "CreateKey" ? "new-key" : undefined));
   if (!key) return undefined;

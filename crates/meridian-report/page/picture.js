@@ -2,11 +2,14 @@
 // a click or Enter chooses a moment.
 
 import { moved, nearest } from "./cursor.js";
-import { element, styled } from "./dom.js";
+import { element, show, styled, table } from "./dom.js";
 import { ticks } from "./time.js";
 
 /** How far from an item the pointer may be, as a share of the axis. */
 const REACH = 0.015;
+
+/** Words further along the axis would run into what stands at its end. */
+const WORDS_UNTIL = 0.95;
 
 /**
  * An empty picture. `draw` shows rows: each has a `label`, a `drawing`, perhaps something at the
@@ -43,7 +46,22 @@ export function picture(name, { choose, zoom } = {}) {
     );
   }
 
-  return { element: element("div", { class: "stage" }, drawn, note), draw };
+  return { element: element("div", { class: "stage" }, drawn, note), draw, asTable: tableOf(shown) };
+}
+
+/** What is shown when somebody opens this, as a table. It stands still while it is read. */
+function tableOf(shown) {
+  const host = element("div", {});
+  const made = element("details", {}, element("summary", { class: "soft" }, "As a table"), host);
+  made.addEventListener("toggle", () => {
+    const items = made.open ? shown.rows.flatMap((row) => row.items) : [];
+    const rows = items.map((item) => {
+      const [heading, ...lines] = item.words();
+      return [heading, lines.map((it) => element("div", {}, it))];
+    });
+    show(host, rows.length > 0 && table(["What", "When and how"], rows));
+  });
+  return made;
 }
 
 function lines(axis, marks) {
@@ -51,7 +69,9 @@ function lines(axis, marks) {
   const line = (kind, { ms, words }) =>
     styled(element("i", { class: kind }, element("span", {}, words)), at(ms));
   return [
-    ticks(axis).map((tick) => line("tick", tick)),
+    ticks(axis).map(({ ms, words }) =>
+      line("tick", { ms, words: axis.share(ms) < WORDS_UNTIL ? words : "" }),
+    ),
     element("i", { class: "band" }),
     marks
       .filter(({ ms }) => ms >= axis.fromMs && ms <= axis.toMs)
@@ -122,7 +142,7 @@ function follow(drawn, note, shown, { choose, zoom }) {
     const by = { "+": 0.5, "=": 0.5, "-": 2 }[event.key];
     if (by) zoom?.(by, item?.from_ms);
     const to = moved(items(), cursor, event.key);
-    if (to) event.preventDefault();
+    if (to || by) event.preventDefault();
     if (to || event.key === "Escape") look(to);
   });
 }

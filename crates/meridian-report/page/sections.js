@@ -78,7 +78,7 @@ export function sections(report) {
     ),
     footer(report),
     finding.element,
-    shortcuts({ "/": { words: "find a key", run: find } }, () =>
+    shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, () =>
       look.set({ at: undefined, other: undefined }),
     ),
   ].filter(Boolean);

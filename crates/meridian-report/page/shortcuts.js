@@ -5,7 +5,6 @@ import { element } from "./dom.js";
 const READING = [
   ["← → ↑ ↓", "read a picture that is in focus"],
   ["Enter", "go to the moment that is read; with Shift, compare it with the one before"],
-  ["+ −", "show less or more time"],
   ["Esc", "go back to the newest moment"],
   ["?", "show this list"],
 ];
@@ -21,7 +20,7 @@ export function shortcuts(actions, leave) {
   addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || isWriting(event.target)) return;
     if (document.querySelector("dialog[open]")) return;
-    const { run } = actions[event.key] ?? {};
+    const { run } = (!event.defaultPrevented && actions[event.key]) || {};
     if (!run && event.key !== "?" && event.key !== "Escape") return;
     if (event.key === "Escape") return leave();
     event.preventDefault();

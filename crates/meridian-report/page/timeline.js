@@ -11,9 +11,10 @@ import { duration, moment } from "./words.js";
 /** The shortest part of the time that can be shown. */
 const LENGTH_MIN_MS = 100;
 
-/** A timeline. `draw(cluster, look, key)` shows it. */
+/** A timeline. `draw(cluster, life)` shows it. */
 export function timeline(look, { isLive }) {
   let cluster;
+  let key;
   const zoom = (by, around) => {
     const { fromMs, toMs } = shownTime(cluster, look);
     const length = Math.max(LENGTH_MIN_MS, (toMs - fromMs) * by);
@@ -28,7 +29,7 @@ export function timeline(look, { isLive }) {
   const choose = (ms, compares) => {
     const { toMs } = shownTime(cluster, look);
     if (compares && look.at !== undefined) look.set({ other: ms });
-    else look.set({ at: ms, other: undefined, to: look.to ?? (isLive ? toMs : undefined) });
+    else look.set({ key, at: ms, other: undefined, to: look.to ?? (isLive ? toMs : undefined) });
   };
   const drawn = picture("Faults, calls and the life of a key over time", { choose, zoom });
   const legend = element("p", { class: "legend" });
@@ -39,12 +40,17 @@ export function timeline(look, { isLive }) {
     button("+", () => zoom(0.5), { "aria-label": "Show less time", "title": "Show less time (+)" }),
   );
   return {
-    element: element("div", { class: "timeline" }, tools, drawn.element, legend),
-    draw(known, key, marks = []) {
+    element: element("div", { class: "timeline" }, tools, drawn.element, legend, drawn.asTable),
+    shortcuts: {
+      "+": { words: "show less time", run: () => zoom(0.5) },
+      "-": { words: "show more time", run: () => zoom(2) },
+    },
+    draw(known, life, marks = []) {
       cluster = known;
+      key = life?.key;
       const time = axis(...Object.values(shownTime(cluster, look)));
       const calls = callRows(cluster, time);
-      const lives = key ? lifeRows(cluster, key, time) : [];
+      const lives = life ? lifeRows(cluster, life, time) : [];
       drawn.draw(time, [...faultRows(cluster, time), ...calls, ...lives], {
         marks: [...marks, ...chosen(look)],
         end: calls.length ? "answered" : "",

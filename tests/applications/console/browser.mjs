@@ -9,6 +9,9 @@ const { chromium } = require("playwright-core");
 
 export const endpoint = process.env.MERIDIAN_ENDPOINT;
 
+/** For the browser, another name of this machine. */
+export const NAME = "kms.example.com";
+
 /** Checks a page by the rules of axe. */
 const AXE = require.resolve("axe-core/axe.min.js");
 
@@ -16,7 +19,8 @@ const executablePath = ["chromium", "google-chrome"]
   .map((name) => spawnSync("which", [name], { encoding: "utf8" }).stdout.trim())
   .find(Boolean);
 // It runs as whoever runs the tests, in a container often as root, and sees only our pages.
-const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
+const args = ["--no-sandbox", `--host-resolver-rules=MAP ${NAME} 127.0.0.1`];
+const browser = await chromium.launch({ executablePath, args });
 after(() => browser.close());
 
 /** Opens a page, which may not complain. */

@@ -82,6 +82,62 @@ test("a link is pulled apart, a rotation waits for the region behind it, and goe
   assert.deepEqual(page.complaints, []);
 });
 
+test("a region that lacks new material is missing it, and a link is cut by a click", async () => {
+  const page = await open();
+  await page.getByText("New key").click();
+  await page.getByLabel("Name").fill("half");
+  await page.getByRole("button", { name: "Create" }).click();
+  await page.waitForURL(/key=/);
+  await page.getByText("All actions").click();
+  await page.getByRole("button", { name: `Import new material: only into ${US}` }).click();
+  await table(page, /M2.*has it(missing){2}/);
+
+  await page.mouse.click(...(await middle(page.getByRole("button", { name: `${US} – ${EU}` }))));
+  assert.deepEqual(await barriers(page), []);
+  await page.getByRole("menuitem").first().click();
+  await page.locator(".active li", { hasText: "cut" }).waitFor();
+  await page.getByRole("button", { name: `Import M2 into ${AP}` }).click();
+  await page.getByRole("button", { name: `Import M2 into ${EU}` }).click();
+  await says(page, `has not heard so from ${EU} yet`);
+  const healed = performance.now();
+  await page.getByRole("button", { name: "End all" }).click();
+  await table(page, /M2.*ready for the rotation(has it){3}/);
+  console.log(`ready for the rotation ${Math.round(performance.now() - healed)} ms after healing`);
+  assert.deepEqual(page.complaints, []);
+});
+
+test("the timeline compares two moments, zooms, and is a table, too", async () => {
+  const KeyId = await sharedKey("compared");
+  const page = await open();
+  await page.getByRole("heading", { name: /^compared/ }).waitFor();
+  await page.getByText("As a table").click();
+  await page.getByRole("cell", { name: `${US}: Enabled, primary` }).waitFor();
+  assert.deepEqual(await barriers(page), []);
+
+  const picture = page.getByRole("application");
+  const { width, height } = await picture.boundingBox();
+  await picture.click({ position: { x: 0.3 * width, y: height / 2 } });
+  await picture.click({ position: { x: 0.9 * width, y: height / 2 }, modifiers: ["Shift"] });
+  await page.getByRole("columnheader", { name: "What changed" }).waitFor();
+  assert.ok(page.url().includes(KeyId), "whoever gets the address sees the same key");
+
+  const length = () => Number(/length=(\d+)/.exec(page.url())[1]);
+  const before = length();
+  await page.getByText("As a table").press("+");
+  assert.ok(length() <= before / 2);
+  assert.deepEqual(page.complaints, []);
+});
+
+test("the key that somebody reaches for stays, although another one changes", async () => {
+  await sharedKey("held");
+  const page = await open();
+  await page.getByRole("heading", { name: /^held/ }).waitFor();
+  await page.getByRole("button", { name: "Rotate", exact: true }).hover();
+  await sharedKey("newer");
+  await page.getByRole("row", { name: "got its replica of newer" }).waitFor();
+  assert.match(await page.locator(".key h2").textContent(), /^held/);
+});
+
 test("faults are made and ended by the keyboard alone", async () => {
   const page = await open();
   const fault = (text) => page.locator(".active li", { hasText: text });
@@ -111,7 +167,8 @@ test("a key is found by the keyboard alone", async () => {
   const page = await open();
   await page.getByRole("heading", { name: /^other/ }).waitFor();
   await page.keyboard.press("/");
-  await page.keyboard.type("hidd");
+  await page.keyboard.type("alias/hidd");
+  assert.deepEqual(await barriers(page), []);
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: /^hidden/ }).waitFor();
   assert.match(page.url(), /key=/);

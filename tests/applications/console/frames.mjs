@@ -28,6 +28,7 @@ function saw(at_ms, region, key) {
       key: `111122223333/mrk-${id}`,
       author: region === 0,
       state: at_ms % 2 ? "Enabled" : "Disabled",
+      spec: "SYMMETRIC_DEFAULT",
       version,
       replicas: { [EU]: version, [AP]: version },
       reported: {},

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { open } from "./browser.mjs";
+import { NAME, barriers, endpoint, open } from "./browser.mjs";
 
-const page = await open();
+const named = endpoint.replace("127.0.0.1", NAME);
+const page = await open(named.replace("http:", "https:"), { ignoreHTTPSErrors: true });
 
 async function signIn(id, secret) {
   await page.getByLabel("Access key ID").fill(id);
@@ -15,6 +16,7 @@ async function signIn(id, secret) {
 
 test("one signs in with an access key that may read the history", async () => {
   await page.getByRole("heading", { name: "Sign in" }).waitFor();
+  assert.deepEqual(await barriers(page), []);
   await signIn("AKIAIDLER", "idler-secret");
   await page.getByText("is not authorized to perform: meridian:ReadHistory").waitFor();
   await signIn("AKIAADMIN", "wrong");
@@ -33,4 +35,9 @@ test("what the key may not do is refused in words", async () => {
   await page.getByRole("button", { name: "Create" }).click();
   await page.getByRole("heading", { name: /^mine/ }).waitFor();
   assert.deepEqual(page.complaints, []);
+});
+
+test("a page that the browser does not let sign says so", async () => {
+  const plain = await open(named);
+  await plain.getByText("only pages from HTTPS or localhost").waitFor();
 });

@@ -67,6 +67,10 @@ impl Event {
         serde_json::to_string(self).expect("an event is JSON")
     }
 
+    pub fn is_beginning(&self) -> bool {
+        matches!(self, Event::Live(LiveEvent::Begin { .. }))
+    }
+
     /// Whether it says what became of a key.
     pub fn is_about_a_key(&self) -> bool {
         let Event::Recorded(event) = self else {

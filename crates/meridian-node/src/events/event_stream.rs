@@ -49,7 +49,17 @@ async fn follow(State(events): State<EventStream>, headers: HeaderMap) -> Respon
     let is_all_here = elsewhere.is_empty();
     let last = headers.get("last-event-id").and_then(|it| it.to_str().ok());
     let from = last.and_then(|last| number_of(last, began_ms));
-    let own = here.follow(from).map(move |batch| {
+    // A client forgets the other processes' events, too, when these begin anew. It gets them again
+    // when it comes back.
+    let mut beginnings = 0;
+    let own = here.follow(from).take_while(move |batch| {
+        beginnings += batch
+            .iter()
+            .filter(|(_, event)| event.is_beginning())
+            .count();
+        std::future::ready(is_all_here || beginnings <= 1)
+    });
+    let own = own.map(move |batch| {
         let lines = batch.iter().map(|(number, event)| {
             let id = number.filter(|_| is_all_here);
             let id = id.map_or_else(String::new, |it| format!("id: {began_ms}-{it}\n"));

@@ -6,6 +6,8 @@ import { materialName } from "../material.js";
 import { list } from "../words.js";
 
 const ROTATIONS_MAX = 25;
+const ONE_MATERIAL = "Only symmetric encryption keys rotate.";
+const OWN_MATERIAL = "This page makes material for symmetric encryption keys only.";
 
 /** Why a state refuses an operation. */
 const STATES = {
@@ -74,6 +76,7 @@ function newMaterial(here) {
   const { home, primary, snapshot, members, life } = here;
   const row = { name: "Import new material", choices: [] };
   if (!snapshot.external) return { ...row, why: "KMS makes the material of this key itself." };
+  if (snapshot.spec !== "SYMMETRIC_DEFAULT") return { ...row, why: OWN_MATERIAL };
   const pending = pendingOf(snapshot);
   const why = pending && `${materialName(life, pending.id)} has to be rotated to first.`;
   const into = (words, where) =>
@@ -126,6 +129,7 @@ function rotate(here) {
 }
 
 function rotateWhy({ home, snapshot, members, life }, pending) {
+  if (snapshot.spec !== "SYMMETRIC_DEFAULT") return ONE_MATERIAL;
   if (snapshot.rotation) return "A rotation is under way.";
   if (snapshot.on_demand_rotations >= ROTATIONS_MAX) {
     return `It was rotated on demand ${ROTATIONS_MAX} times, and AWS allows no more.`;

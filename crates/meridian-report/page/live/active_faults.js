@@ -1,12 +1,12 @@
 // The faults that are active, with the time they have left, and the ways to end them.
 
 import { faultsAt } from "../cluster_state.js";
-import { button, element, show } from "../dom.js";
+import { button, element, folded, show } from "../dom.js";
 import { effectWords, placeWords } from "../effects.js";
 import { profile, PROFILES } from "../faults.js";
 import { count } from "../words.js";
 
-/** More faults than this are only counted. */
+/** More faults than this are folded. */
 const LINES_MAX = 8;
 
 /** How long new faults last, in milliseconds. */
@@ -89,12 +89,10 @@ export function activeFaults({ api, change, changed, refuse }) {
         shown = looks;
         if (isNow) ask();
         const single = faults.filter((it) => !profile(it));
-        const more = single.length - LINES_MAX;
-        show(
-          lines,
-          single.slice(0, LINES_MAX).map((it) => line(it, canChange)),
-          more > 0 && element("li", { class: "soft" }, `and ${count(more, "more fault")}`),
-        );
+        const items = single.map((it) => line(it, canChange));
+        const more = items.splice(LINES_MAX);
+        const rest = folded(count(more.length, "more fault"), () => element("ul", {}, more));
+        show(lines, items, more.length > 0 && element("li", {}, rest));
         lags.value = faults.map(profile).find(Boolean) ?? "instant";
         all.disabled = !faults.length;
         choices.inert = !canChange;

@@ -65,9 +65,9 @@ export function consolePage(api) {
     drawSoon();
   }
 
-  addEventListener("pointerdown", () => (isPressed = true), true);
+  addEventListener("pointerdown", (event) => (isPressed = event.button === 0), true);
   // The click comes after this.
-  for (const end of ["pointerup", "pointercancel"])
+  for (const end of ["pointerup", "pointercancel", "contextmenu"])
     addEventListener(end, () => setTimeout(released));
 
   function draw() {
@@ -103,7 +103,7 @@ export function consolePage(api) {
       status,
     ),
     finding.element,
-    shortcuts({ "/": { words: "find a key", run: find } }, now),
+    shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, now),
   ];
   return {
     take(events) {

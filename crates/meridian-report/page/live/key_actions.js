@@ -41,6 +41,12 @@ export function keyActions({ api, look, act, tell }) {
     if (key) look.set({ key, at: undefined, other: undefined, to: undefined });
   });
 
+  /** The page follows the key that changed last, but not from under somebody's hand. */
+  const stay = () => life && !look.key && look.set({ key: life.key });
+  for (const host of [next, all]) {
+    for (const type of ["pointermove", "focusin"]) host.addEventListener(type, stay);
+  }
+
   function press({ words, calls }) {
     if (!all.open || !copying.checked) {
       return act(`${nameOf(life)}: ${words}`, () => perform.run(calls));

@@ -49,7 +49,7 @@ export function scenarioText(cluster, fromMs, toMs) {
     .join("");
 }
 
-/** The profile, and the other faults that were there; what began earlier begins with the scenario. */
+/** The profile, and the other faults that were there; none lasts longer than the scenario. */
 function faultsOf({ faults }, fromMs, toMs) {
   const there = faults.filter((it) => it.began_ms <= toMs && (it.ended_ms ?? Infinity) > fromMs);
   const single = there.filter((it) => !profile(it));
@@ -57,7 +57,7 @@ function faultsOf({ faults }, fromMs, toMs) {
     lags: there.map(profile).find(Boolean),
     faults: single.map((fault) => {
       const began_ms = Math.max(fault.began_ms, fromMs);
-      const ended_ms = fault.ended_ms > toMs ? null : fault.ended_ms;
+      const ended_ms = Math.min(fault.ended_ms ?? toMs, toMs);
       return { at_ms: began_ms, type: "fault began", fault: { ...fault, began_ms, ended_ms } };
     }),
   };

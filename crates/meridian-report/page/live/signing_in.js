@@ -2,6 +2,7 @@
 // are signed here.
 
 import { element } from "../dom.js";
+import { subtle } from "./signing.js";
 
 const KEPT = "meridian credentials";
 
@@ -16,6 +17,12 @@ export function forget() {
 
 /** A form for an access key. It says why it asks. */
 export function signingIn(why, done) {
+  try {
+    subtle();
+  } catch ({ message }) {
+    const reasons = [why, message].map((it) => element("p", {}, it));
+    return element("main", { class: "sign-in" }, element("h1", {}, "Not at this address"), reasons);
+  }
   const field = (name, words, type) =>
     element(
       "label",
@@ -38,5 +45,5 @@ export function signingIn(why, done) {
     sessionStorage.setItem(KEPT, JSON.stringify(given));
     done(given);
   });
-  return form;
+  return element("main", {}, form);
 }

@@ -11,6 +11,7 @@ const WAITS = { id: "bb", state: "PENDING_MULTI_REGION_IMPORT_AND_ROTATION", hel
 function span(author, news = {}) {
   const snapshot = {
     author,
+    spec: "SYMMETRIC_DEFAULT",
     external: true,
     replicas: { [EU]: {} },
     materials: [CURRENT],
@@ -75,4 +76,9 @@ test("a key of one region has no other one to go to", () => {
   const alone = rows(span(true, { replicas: {} }), undefined, { life });
   assert.equal(alone["Replicate to"], "It is not a multi-Region key.");
   assert.equal(alone["Make primary"], "It is not a multi-Region key.");
+});
+
+test("a key pair does not rotate", () => {
+  const pair = { spec: "RSA_2048", external: false };
+  assert.match(rows(span(true, pair), span(false, pair)).Rotate.now, /Only symmetric/);
 });

@@ -10,6 +10,8 @@ function add(calls, region, operation, from_ms) {
   addCalls(calls, region, operation, { from_ms, to_ms: from_ms + 1000, ...became });
 }
 
+const regions = ["b", "a"];
+
 const BUCKET = { at_ms: 1040, answered: 2, refused: 1, unknown: 0 };
 const LANE = { region: "eu-west-1", operation: "Decrypt", buckets: [BUCKET] };
 
@@ -21,15 +23,15 @@ test("one refusal can be seen beside a thousand answers", () => {
 test("with many operations, a lane is for a whole region", () => {
   const calls = new Map();
   const looked = () => {
-    const { bucketMs, lanes } = lanesOf(calls, axis(0, 60_000));
+    const { bucketMs, lanes } = lanesOf({ calls, regions }, axis(0, 60_000));
     return [bucketMs, ...lanes.map((it) => [it.region, it.operation, it.buckets.length])];
   };
   add(calls, "b", "Encrypt", 2000);
   add(calls, "b", "Encrypt", 90_000);
   add(calls, "a", "Decrypt", 3000);
-  assert.deepEqual(looked(), [1000, ["a", "Decrypt", 1], ["b", "Encrypt", 1]]);
+  assert.deepEqual(looked(), [1000, ["b", "Encrypt", 1], ["a", "Decrypt", 1]]);
   for (let number = 0; number < 9; number++) add(calls, "b", `Other${number}`, 5000);
-  assert.deepEqual(looked(), [1000, ["a", undefined, 1], ["b", undefined, 2]]);
+  assert.deepEqual(looked(), [1000, ["b", undefined, 2], ["a", undefined, 1]]);
 });
 
 test("of calls that ended long ago, sums remain", () => {
@@ -37,7 +39,7 @@ test("of calls that ended long ago, sums remain", () => {
   const hours = 3;
   for (let second = 0; second < hours * 3600; second++) add(calls, "a", "Encrypt", second * 1000);
   const looked = (from_ms, to_ms) => {
-    const { bucketMs, lanes } = lanesOf(calls, axis(from_ms, to_ms));
+    const { bucketMs, lanes } = lanesOf({ calls, regions }, axis(from_ms, to_ms));
     return [bucketMs, lanes[0].buckets.reduce((sum, it) => sum + it.answered, 0)];
   };
   const whole = hours * 3_600_000;
@@ -53,7 +55,7 @@ test("there is no lane where nobody called", () => {
   for (const operation of ["Encrypt", "Decrypt"]) {
     for (const second of [5, 95]) add(calls, "a", operation, second * 1000);
   }
-  assert.deepEqual(lanesOf(calls, axis(30_000, 60_000)).lanes, []);
+  assert.deepEqual(lanesOf({ calls, regions }, axis(30_000, 60_000)).lanes, []);
 });
 
 test("refused calls hang from the line", () => {
@@ -79,4 +81,13 @@ test("a bucket says what became of its calls, and why", () => {
     "1.040 s, for 20 ms: 2 calls answered and 1 call refused",
     "NotFoundException: too early",
   ]);
+});
+
+test("the past of another process hides no calls that came after it", () => {
+  const calls = new Map();
+  for (const second of [5000, 3000]) add(calls, "a", "Encrypt", second * 1000);
+  for (const from_ms of [4_990_000, 3_500_000]) {
+    const { lanes } = lanesOf({ calls, regions }, axis(from_ms, 5_010_000));
+    assert.equal(lanes[0].buckets.length, 1);
+  }
 });

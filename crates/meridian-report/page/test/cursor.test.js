@@ -20,6 +20,7 @@ test("keys lead through the items, past empty rows, and stop at the ends", () =>
   assert.deepEqual(walk("End", "ArrowDown"), { row: 2, item: 1 });
   assert.deepEqual(walk("End", "ArrowDown", "End", "ArrowDown"), { row: 2, item: 2 });
   assert.deepEqual(walk("Home", "ArrowUp"), { row: 1, item: 0 });
+  assert.deepEqual(moved(ROWS, { row: 3, item: 0 }, "ArrowUp"), { row: 1, item: 0 });
   assert.equal(walk("a"), undefined);
   assert.equal(moved([[], []], undefined, "Home"), undefined);
 });

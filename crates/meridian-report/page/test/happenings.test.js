@@ -10,7 +10,7 @@ const ARN = `arn:aws:kms:${EU}:111122223333:key/mrk-1`;
 const PENDING = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
 const ALL = { before: 50, after: 50 };
 
-const material = (id, state, held = true) => ({ id, state, held, expires: false });
+const material = (id, state, held = true) => ({ id, state, held, expires: null });
 
 function snapshot(news) {
   return {

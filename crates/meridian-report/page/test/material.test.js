@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { faultsAt, keyAt, learn, nothing } from "../cluster_state.js";
+import { found } from "../find.js";
 import { isAgreed, matrix, situation } from "../material.js";
 
 const PENDING = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
@@ -84,4 +85,25 @@ test("a fault that begins again at once goes on, and one that ended is gone", ()
   // One with the same ID that does something else takes its place.
   learn(known, { ...began, fault: { cut: {} }, at_ms: 5 });
   assert.equal(known.faults.length, 2);
+});
+
+test("a key whose replica has lost its material is stuck, and found by any of its names", () => {
+  const { known, life, spans } = cluster({ held: true, reported: true, state: "NON_CURRENT" });
+  assert.deepEqual(found(known, "stuck", 8), []);
+  const { snapshot } = spans[1];
+  const [current, old] = snapshot.materials;
+  const materials = [{ ...current, held: false, expires: Date.UTC(2027, 0, 2, 3, 4) }, old];
+  const key = { ...snapshot, state: "PendingImport", materials, aliases: ["alias/a", "alias/b"] };
+  learn(known, { type: "saw", at_ms: 9, region: 1, key });
+  assert.deepEqual(found(known, "stuck alias/b", 9), [life]);
+  assert.deepEqual(situation(known.regions, life, keyAt(life, 9)), [
+    "eu-west-1 cannot use the key until it has imported M1 (aa).",
+  ]);
+  assert.deepEqual(matrix(life, keyAt(life, 9))[0].notes, [[], ["expired 2027-01-02 03:04 UTC"]]);
+});
+
+test("a region that has not heard of a rotation shows its own state of a material", () => {
+  const { life, spans } = cluster({ held: true, state: "PENDING_ROTATION" });
+  spans[0].snapshot.materials = [{ id: "aa", held: true, state: "NON_CURRENT" }];
+  assert.deepEqual(matrix(life, spans)[0].notes, [[], ["encrypts here"]]);
 });

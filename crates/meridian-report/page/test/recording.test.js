@@ -77,12 +77,15 @@ test("what is done by hand with a link cut is played again as it was", async () 
   await imported;
   await press(key, "Rotate to M2");
   await until(() => known.changes.some((it) => it.type === "encrypts"));
+  // This one is still there when the recording ends.
+  await page.administer("POST", "/chaos/faults", { region: EU, cut: {} });
+  await until(() => known.faults.length === 2);
 
   const text = scenarioText(known, fromMs, known.toMs);
   const steps = text
     .split("\n")
     .map((line) => /call: {(\w+)|(fault):/.exec(line)?.slice(1).join(""));
-  assert.deepEqual(steps.filter(Boolean), ["disable", "fault", "import", "import", "rotate"]);
+  assert.equal(steps.filter(Boolean).join(" "), "disable fault import import rotate fault");
   assert.match(text, /name: orders, origin: external, region: us-east-1, replicas: \[eu-west-1\]/);
   const file = join(await mkdtemp(join(tmpdir(), "recorded-")), "recorded.yaml");
   await writeFile(file, text);

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, EXPIRES, PRAGMA};
+use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode};
-use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use http_body_util::BodyExt as _;
 use meridian_kms::{KmsError, Operation};
 use meridian_proto::SerializationError;
 use tower::BoxError;
@@ -35,17 +36,15 @@ const MEDIA_TYPE: &str = "application/x-amz-json-1.1";
 const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
 const TARGET_PREFIX: &str = "TrentService.";
 
-/// About as many as an SDK sends.
-const HEADERS_OF_A_REQUEST: usize = 12;
-
-/// No cache may keep an answer.
-const NOT_KEPT: [(HeaderName, &str); 3] = [
+/// Every answer has them. No cache may keep one.
+const OF_ANSWERS: [(HeaderName, HeaderValue); 4] = [
+    (CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE)),
     (
         CACHE_CONTROL,
-        "no-cache, no-store, must-revalidate, private",
+        HeaderValue::from_static("no-cache, no-store, must-revalidate, private"),
     ),
-    (EXPIRES, "0"),
-    (PRAGMA, "no-cache"),
+    (EXPIRES, HeaderValue::from_static("0")),
+    (PRAGMA, HeaderValue::from_static("no-cache")),
 ];
 
 /// Says on every error whether nothing has happened.
@@ -58,13 +57,18 @@ where
 {
     let mut observed = door.observe("Unknown");
     let request_id = request_id::fresh();
-    let (headers, extensions) = (request.headers(), request.extensions());
-    observed.trail = door.trail(&request_id, headers, extensions);
-    match call(door, request, &request_id, &mut observed).await {
-        Ok(body) => respond(StatusCode::OK, body.map(Bytes::from), &request_id),
+    let request_id: &str = &request_id;
+    let (mut head, body) = request.into_parts();
+    observed.trail = door.trail(request_id, &head.headers, &head.extensions);
+    match call(door, &head, body, request_id, &mut observed).await {
+        Ok(body) => {
+            // hyper reads the next request into the map of this answer: a connection needs only one.
+            head.headers.clear();
+            respond(head.headers, body.map(Bytes::from), request_id)
+        }
         Err(error) => {
             observed.refused(error.code, error.message.as_deref());
-            respond_error(error, &request_id)
+            respond_error(error, request_id)
         }
     }
 }
@@ -89,19 +93,19 @@ pub(crate) fn refusal(error: CallError, request_id: &str) -> Response {
 /// The response's JSON; none where AWS sends an empty body.
 async fn call<B>(
     door: &Door,
-    request: Request<B>,
+    head: &Parts,
+    body: B,
     request_id: &str,
     observed: &mut Observation,
 ) -> Result<Option<String>, WireError>
 where
     B: http_body::Body<Data = Bytes, Error: Into<BoxError>>,
 {
-    let (head, body) = request.into_parts();
     let operation = operation(&head.headers).ok_or(Refusal::UnknownOperation)?;
     observed.operation = operation.name();
-    let body = read(&head.headers, body).await?;
+    let body = read(body).await?;
 
-    let (region, kms, caller) = door.authenticate(&head, &body, request_id)?;
+    let (region, kms, caller) = door.authenticate(head, &body, request_id)?;
     observed.region = Some(region.clone());
 
     let request = decode(operation, &body)?;
@@ -114,10 +118,12 @@ where
 
 /// The operation of the target, if the request is AWS JSON 1.1 at all.
 fn operation(headers: &HeaderMap) -> Option<Operation> {
-    let content_type = headers.get(CONTENT_TYPE)?.to_str().ok()?;
-    let (media_type, _parameters) = content_type.split_once(';').unwrap_or((content_type, ""));
-    if !media_type.trim_end().eq_ignore_ascii_case(MEDIA_TYPE) {
-        return None;
+    let content_type = headers.get(CONTENT_TYPE)?;
+    if content_type != MEDIA_TYPE {
+        let media_type = content_type.to_str().ok()?.split(';').next()?;
+        if !media_type.trim_end().eq_ignore_ascii_case(MEDIA_TYPE) {
+            return None;
+        }
     }
     Operation::from_name(target(headers)?)
 }
@@ -132,35 +138,37 @@ pub(crate) fn target(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// The whole body; as it came, if it came in one piece.
-pub(crate) async fn read<B>(headers: &HeaderMap, body: B) -> Result<Bytes, Refusal>
+pub(crate) async fn read<B>(body: B) -> Result<Bytes, Refusal>
 where
     B: http_body::Body<Data = Bytes, Error: Into<BoxError>>,
 {
-    let length = headers
-        .get(CONTENT_LENGTH)
-        .and_then(|value| value.to_str().ok());
-    match length.and_then(|length| length.parse::<usize>().ok()) {
-        Some(length) if length > BODY_BYTES_MAX => {
-            // A client that is still sending when the connection is closed may
-            // never see the answer.
-            if length <= DISCARDED_BYTES_MAX {
-                let mut body = std::pin::pin!(body);
-                while let Some(Ok(_)) = body.frame().await {}
-            }
-            Err(Refusal::RequestEntityTooLarge)
+    let mut body = std::pin::pin!(body);
+    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    if announced > BODY_BYTES_MAX {
+        // A client that is still sending when the connection is closed may never see the answer.
+        if announced <= DISCARDED_BYTES_MAX {
+            while let Some(Ok(_)) = body.frame().await {}
         }
-        _ => match Limited::new(body, BODY_BYTES_MAX).collect().await {
-            Ok(collected) => Ok(collected.to_bytes()),
-            Err(error) => Err(not_read(&*error)),
-        },
+        return Err(Refusal::RequestEntityTooLarge);
     }
+    let mut whole = BytesMut::new();
+    while let Some(frame) = body.frame().await {
+        let part = frame.map_err(not_read)?.into_data().unwrap_or_default();
+        if whole.len() + part.len() > BODY_BYTES_MAX {
+            return Err(Refusal::RequestEntityTooLarge);
+        }
+        if whole.is_empty() && body.is_end_stream() {
+            return Ok(part);
+        }
+        whole.extend_from_slice(&part);
+    }
+    Ok(whole.freeze())
 }
 
-/// The body has no end within the limits of size and time, or its client has gone.
-fn not_read(error: &(dyn std::error::Error + 'static)) -> Refusal {
-    match error.is::<LengthLimitError>() {
-        true => Refusal::RequestEntityTooLarge,
-        false if error.is::<std::io::Error>() => Refusal::RequestTimeout,
+/// The body did not come in time, or its client has gone.
+fn not_read(error: impl Into<BoxError>) -> Refusal {
+    match error.into().is::<std::io::Error>() {
+        true => Refusal::RequestTimeout,
         false => not_json(),
     }
 }
@@ -223,7 +231,8 @@ fn respond_error(error: WireError, request_id: &str) -> Response {
         body.push_str(&serde_json::Value::from(message).to_string());
     }
     body.push('}');
-    let mut response = respond(error.status, Some(body.into()), request_id);
+    let mut response = respond(HeaderMap::new(), Some(body.into()), request_id);
+    *response.status_mut() = error.status;
     let definite = if error.definite { "true" } else { "false" };
     response
         .headers_mut()
@@ -236,21 +245,16 @@ fn respond_error(error: WireError, request_id: &str) -> Response {
 
 /// The date comes from the HTTP stack, and so does the length, but for an empty
 /// body over HTTP/2.
-fn respond(status: StatusCode, body: Option<Bytes>, request_id: &str) -> Response {
-    let is_empty = body.is_none();
-    let mut response = Response::new(body.map_or_else(Body::empty, Body::from));
-    *response.status_mut() = status;
-    let headers = response.headers_mut();
-    // hyper reads the next request into the same map, which then need not grow.
-    headers.reserve(HEADERS_OF_A_REQUEST);
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
-    for (name, value) in NOT_KEPT {
-        headers.insert(name, HeaderValue::from_static(value));
+fn respond(mut headers: HeaderMap, body: Option<Bytes>, request_id: &str) -> Response {
+    for (name, value) in OF_ANSWERS {
+        headers.insert(name, value);
     }
-    if is_empty {
+    if body.is_none() {
         headers.insert(CONTENT_LENGTH, HeaderValue::from_static("0"));
     }
     let request_id = HeaderValue::from_str(request_id).expect("a UUID is ASCII");
-    headers.insert(REQUEST_ID, request_id);
+    headers.insert(const { HeaderName::from_static(REQUEST_ID) }, request_id);
+    let mut response = Response::new(body.map_or_else(Body::empty, Body::from));
+    *response.headers_mut() = headers;
     response
 }

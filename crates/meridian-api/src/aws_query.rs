@@ -69,7 +69,7 @@ where
     let request_id: &str = &fresh;
     let trail = door.trail(request_id, &head.headers, &head.extensions);
     let mut observed = QueryCall::begin(trail);
-    let answered = match aws_json::read(&head.headers, body).await {
+    let answered = match aws_json::read(body).await {
         Ok(body) => {
             let request: QueryRequest = form_urlencoded::parse(&body).into_owned().collect();
             observed.service = Service::of(&request);

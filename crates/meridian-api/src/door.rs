@@ -22,7 +22,7 @@ use crate::trail::Trail;
 use crate::user_identity::identity as user_identity;
 
 /// The SDKs of AWS send it with a request and with each of its retries.
-pub(crate) const INVOCATION: &str = "amz-sdk-invocation-id";
+const INVOCATION: &str = "amz-sdk-invocation-id";
 
 /// A [`Front`] at work.
 pub(crate) struct Door {
@@ -78,8 +78,7 @@ impl Door {
         })?;
         credential.check_service()?;
         let mut caller = holder.caller(&credential, &region, (head, body), request_id)?;
-        let id = head.headers.get(INVOCATION);
-        caller.invocation = self.invocation(id.and_then(|it| it.to_str().ok()));
+        caller.invocation = self.invocation(&head.headers);
         Ok((region, kms, caller))
     }
 
@@ -132,8 +131,9 @@ impl Door {
     }
 
     /// What the SDKs of AWS call a request and each of its retries, where somebody notes it.
-    pub(crate) fn invocation(&self, id: Option<&str>) -> Option<String> {
-        id.filter(|_| self.is_recorded).map(str::to_owned)
+    pub(crate) fn invocation(&self, headers: &HeaderMap) -> Option<String> {
+        let id = self.is_recorded.then(|| headers.get(INVOCATION))??;
+        id.to_str().ok().map(str::to_owned)
     }
 
     /// May a call without a signature name its caller itself?

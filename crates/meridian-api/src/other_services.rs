@@ -109,9 +109,8 @@ where
             format!(r#"{{"__type":"UnknownOperationException","message":"{NOT_SERVED}"}}"#),
         ),
     };
-    let (head, body) = request.into_parts();
     // Only so that the client gets to read the answer, which is the same for every body.
-    let _ = aws_json::read(&head.headers, body).await;
+    let _ = aws_json::read(request.into_body()).await;
     let request_id = request_id::fresh();
     let headers = [
         ("content-type", media_type),

@@ -170,17 +170,12 @@ pub(crate) fn root(account: AccountId, region: &RegionName, request_id: &str) ->
 /// much as joining.
 fn principal(region: &RegionName, account: AccountId, resource: [&str; 2]) -> String {
     let [kind, name] = resource;
-    let account = account.to_string();
-    [
-        "arn:",
-        region.partition(),
-        ":iam::",
-        &account,
-        ":",
-        kind,
-        name,
-    ]
-    .concat()
+    let mut arn =
+        String::with_capacity("arn:aws-us-gov:iam::000000000000:user/".len() + name.len());
+    arn.extend(["arn:", region.partition(), ":iam::"]);
+    account.write(&mut arn).expect("a String takes any text");
+    arn.extend([":", kind, name]);
+    arn
 }
 
 /// What comes before the first such byte and what comes after it; all and

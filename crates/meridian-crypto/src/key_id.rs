@@ -128,11 +128,13 @@ impl FromStr for KeyId {
                 false
             }
         };
-        if digits.iter().any(u8::is_ascii_uppercase) {
+        // Without a branch for each digit, so that the compiler takes many at a time.
+        let is_hex = |digit: &u8| matches!(digit, b'0'..=b'9' | b'a'..=b'f');
+        if !digits.iter().fold(true, |all, digit| all & is_hex(digit)) {
             return Err(ParseKeyIdError);
         }
-        let mut bytes = [0u8; 16];
-        hex::decode_to_slice(digits, &mut bytes).map_err(|_| ParseKeyIdError)?;
+        let values = digits.map(|digit| (digit & 0xf) + 9 * (digit >> 6));
+        let bytes = std::array::from_fn(|at| values[2 * at] << 4 | values[2 * at + 1]);
         Ok(KeyId {
             multi_region,
             bytes,

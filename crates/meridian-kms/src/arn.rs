@@ -125,7 +125,7 @@ impl FromStr for AccountId {
 }
 
 impl AccountId {
-    fn write(self, out: &mut impl fmt::Write) -> fmt::Result {
+    pub fn write(self, out: &mut impl fmt::Write) -> fmt::Result {
         let mut digits = [b'0'; 12];
         let mut rest = self.0;
         for digit in digits.iter_mut().rev() {
@@ -169,6 +169,16 @@ impl KeyRef {
         let arn = self.arn_in(region);
         arn.write(&mut text).expect("a String takes any text");
         text
+    }
+
+    /// The key of an ARN that [`KeyRef::arn`] has written. It checks less than [`KmsArn::parse`].
+    pub(crate) fn of_own_arn(arn: &str) -> Option<KeyRef> {
+        let (rest, id) = arn.rsplit_once('/')?;
+        let (_, account) = rest.strip_suffix(":key")?.rsplit_once(':')?;
+        Some(KeyRef {
+            account: account.parse().ok()?,
+            id: id.parse().ok()?,
+        })
     }
 
     /// The key ARN in a region, not written yet.

@@ -17,7 +17,7 @@ use tonic::Extensions;
 use tonic::metadata::MetadataMap;
 
 use super::signed::Signed;
-use crate::door::{Door, INVOCATION};
+use crate::door::Door;
 use crate::kms::Kms;
 use crate::observer::Observation;
 use crate::sigv4::{self, Credential};
@@ -78,8 +78,7 @@ pub(crate) fn enter(
         // It came past the verification.
         None => return Err(KmsError::bare(ErrorCode::AccessDeniedException)),
     };
-    let invocation = metadata.get(INVOCATION);
-    caller.invocation = door.invocation(invocation.and_then(|it| it.to_str().ok()));
+    caller.invocation = door.invocation(metadata.as_ref());
     Ok(AdmittedCall {
         region,
         kms,

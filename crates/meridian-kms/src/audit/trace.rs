@@ -2,7 +2,7 @@
 
 use meridian_crypto::MaterialId;
 
-use crate::arn::{AliasRef, KeyRef, KmsArn, RegionName};
+use crate::arn::{AliasRef, KeyRef, RegionName};
 use crate::region::Region;
 use crate::request::{Caller, Request, Response};
 
@@ -63,7 +63,7 @@ impl Response {
     pub fn keys_used(&self) -> impl Iterator<Item = KeyRef> {
         let members = ["SourceKeyId", "KeyId"].into_iter();
         let named = members.filter_map(|name| self.text_member(name));
-        named.filter_map(|arn| KmsArn::parse(arn).ok()?.key())
+        named.filter_map(KeyRef::of_own_arn)
     }
 
     /// The ARNs of the keys that the answer names.

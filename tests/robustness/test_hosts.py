@@ -82,6 +82,9 @@ def test_a_clock_that_is_ahead_makes_nothing_fall_due(machines: Machines):
 def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(machines: Machines):
     client, impatient = Client(machines.all), Client(machines.all, timeout_s=2)
     key = client.call(EU, "CreateKey")["KeyMetadata"]["KeyId"]
+    # Other tests damage files on purpose.
+    damages = lambda: sum(it.said().count("is damaged") for it in machines.of(EU))  # noqa: E731
+    before = damages()
     with full(*machines.of(EU)):
         described = {"KeyId": key, "Description": "x" * 8000}
         wait(
@@ -97,7 +100,7 @@ def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(m
     for machine in machines.of(EU):
         machine.kill()
     machines.start_all()
-    assert not any("is damaged" in it.said() for it in machines.of(EU))
+    assert damages() == before
 
 
 @pytest.mark.short

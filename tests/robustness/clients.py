@@ -22,9 +22,8 @@ from wire import CONTENT_TYPE, authorization
 T = TypeVar("T")
 
 CALL_S = 20.0
-# However much breaks, a call succeeds within this time. The outages of test_network.py follow each
-# other, and together take more than two minutes.
-SUCCEEDS_S = 240.0
+# However much breaks, a call succeeds within this time.
+SUCCEEDS_S = 120.0
 SETTLES_S = 60.0
 RETRY_S = 0.05
 WORKERS = 4

@@ -47,12 +47,9 @@ def test_nothing_is_lost_while_attacks_overlap(machines: Machines, draw: random.
 
 
 def test_a_region_that_is_put_back_under_attack_gets_its_rotations_again(
-    tmp_path: Path, draw: random.Random, request: pytest.FixtureRequest
+    own_machines: Machines, tmp_path: Path, draw: random.Random
 ):
-    """In a cluster of its own: what only that region knew is lost, and other clients would miss it."""
-    machines = Machines(tmp_path, "10.12", nodes_per_region=3)
-    request.addfinalizer(machines.kill)
-    machines.start()
+    machines = own_machines
     worker = Worker(Client(machines.all), Journal())
     keys = [worker.create(*regions) for regions in permutations(REGIONS)]
     restored = machines.of(draw.choice(REGIONS))

@@ -4,19 +4,25 @@ import time
 
 import pytest
 
-from clients import Client
+from clients import Client, at_work
 from cluster import EU, US
 from machines import Machines, wait
 from nemeses import apart
 
-# Beside other tests it may take longer than the two seconds that a machine of its own needs.
-OUTAGES = [pytest.param(10, 5.0, marks=pytest.mark.short), (10, 2.0), (40, 2.0), (75, 2.0)]
+
+@pytest.mark.short
+def test_regions_hear_each_other_soon_after_packets_were_dropped(machines: Machines):
+    # Beside other tests it may take longer than on a machine of its own.
+    assert heard_after_s(machines, dropped_s=10) < 5.0
 
 
-@pytest.mark.parametrize(("dropped_s", "hears_s"), OUTAGES)
-def test_regions_hear_each_other_soon_after_packets_were_dropped(
-    machines: Machines, dropped_s: int, hears_s: float
-):
+@pytest.mark.parametrize("dropped_s", [10, 40, 75])
+def test_it_takes_two_seconds_at_most_after_any_outage(own_machines: Machines, dropped_s: int):
+    with at_work(lambda: Client(own_machines.all)):
+        assert heard_after_s(own_machines, dropped_s) < 2.0
+
+
+def heard_after_s(machines: Machines, dropped_s: int) -> float:
     at_us, at_eu = (Client(machines.of(region)) for region in (US, EU))
     there = at_us.call(US, "CreateKey", MultiRegion=True)["KeyMetadata"]["KeyId"]
     back = at_eu.call(EU, "CreateKey", MultiRegion=True)["KeyMetadata"]["KeyId"]
@@ -29,4 +35,4 @@ def test_regions_hear_each_other_soon_after_packets_were_dropped(
         wait("a replica", lambda: client.answers(region, "DescribeKey", KeyId=key), 60)
     took = time.monotonic() - healed
     print(f"after {took:.2f} s")
-    assert took < hears_s
+    return took

@@ -194,6 +194,8 @@ async fn a_body_over_one_mebibyte_is_too_large() {
         "1048577",
     );
     assert_eq!(refused(told).await, expected);
+    // A stream does not say how long it is.
+    let body = Body::from_stream(futures::stream::iter([std::io::Result::Ok(body)]));
     assert_eq!(
         refused(signed("eu-west-1", "ListKeys", body)).await,
         expected

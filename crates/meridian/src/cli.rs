@@ -56,7 +56,7 @@ pub enum Command {
     Node(node::NodeArgs),
     /// Create the key files that the nodes of a cluster share
     Secrets(secrets::SecretsArgs),
-    /// Create keys, import and rotate their material in every region, and show them
+    /// Create, rotate, change and show keys, in all their regions at once
     Key(key::KeyArgs),
     /// Inject faults into a running cluster, and end them
     Chaos(chaos::ChaosArgs),

@@ -126,7 +126,8 @@ pub fn alias_name(alias: &str) -> String {
     }
 }
 
-async fn describe(region: &Region, key: &str) -> Result<KeyMetadata, CallFailed> {
+/// What one region says of a key.
+pub async fn describe(region: &Region, key: &str) -> Result<KeyMetadata, CallFailed> {
     let answer = region
         .describe_key(DescribeKeyRequest {
             key_id: Some(key.to_owned()),

@@ -315,3 +315,38 @@ fn errors_say_what_to_do() {
     assert!(taken.contains("another program is using"), "{taken}");
     up.stop();
 }
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+#[test]
+fn a_key_is_replicated_moved_and_changed_in_the_regions_that_are_named() {
+    let up = Up::start(&["--ephemeral"]);
+    let states = |line| by_region(&up.json(&words(line)), "key_state").join(" ");
+    up.text(&words("key create --multi-region --alias a"));
+    assert_eq!(states("key replicate a --to eu-west-1"), "Enabled Enabled");
+    let moved = up.json(&words("key move a --to eu-west-1"));
+    assert_eq!(by_region(&moved, "primary_region"), ["eu-west-1"; 2]);
+    assert_eq!(
+        states("key disable a --region us-east-1"),
+        "Enabled Disabled"
+    );
+    let deleted = states("key delete a --all-regions");
+    assert_eq!(deleted, "PendingReplicaDeletion PendingDeletion");
+    up.text(&words("key cancel-deletion a --region eu-west-1"));
+
+    // The region that refuses does not keep the other one from being asked.
+    let refused = up.failure(&words("key enable a --all-regions"));
+    assert!(refused.contains("KMSInvalidStateException"), "{refused}");
+    assert_eq!(states("key show a"), "Enabled PendingDeletion");
+
+    up.text(&words("key create --region eu-west-1 --alias b"));
+    let refused = up.failure(&words("key delete-alias a b --all-regions"));
+    assert!(refused.contains("stands for another key"), "{refused}");
+    assert_eq!(states("key show b"), "Enabled");
+    let refused = up.failure(&words("key delete-material a xyz --all-regions"));
+    assert!(refused.contains("no material whose ID"), "{refused}");
+    let deleted = up.text(&words("key delete-alias a a --all-regions"));
+    assert_eq!(deleted, "us-east-1  deleted alias/a\n");
+}

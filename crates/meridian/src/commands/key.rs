@@ -2,8 +2,10 @@
 
 mod again;
 mod create;
+mod each_region;
 mod import;
 mod list;
+mod members;
 mod rotate;
 mod show;
 mod spread;
@@ -13,6 +15,7 @@ use clap::{Args, Subcommand};
 use crate::cli::ClientArgs;
 use crate::client::Cluster;
 use crate::console::Console;
+use crate::locate::{Located, locate};
 
 #[derive(Args)]
 pub struct KeyArgs {
@@ -30,6 +33,12 @@ enum KeyCommand {
     Import(import::ImportArgs),
     /// Rotate a key, and import its new material into every region before that
     Rotate(rotate::RotateArgs),
+    /// Create replicas of a multi-Region key
+    Replicate(members::ReplicateArgs),
+    /// Make another region the primary region of a key
+    Move(members::MoveArgs),
+    #[command(flatten)]
+    EachRegion(each_region::Command),
     /// List the keys of all regions
     List,
     /// Show which region holds which material, and what the next rotation waits for
@@ -47,6 +56,12 @@ struct KeyRef {
     from: Option<String>,
 }
 
+impl KeyRef {
+    async fn locate(&self, cluster: &Cluster) -> anyhow::Result<Located> {
+        locate(cluster, &self.key, self.from.as_deref()).await
+    }
+}
+
 pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     let cluster = Cluster::connect(&args.client).await?;
@@ -54,6 +69,9 @@ pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
         KeyCommand::Create(args) => create::run(&cluster, console, args).await,
         KeyCommand::Import(args) => import::run(&cluster, console, args).await,
         KeyCommand::Rotate(args) => rotate::run(&cluster, console, args).await,
+        KeyCommand::Replicate(args) => members::replicate(&cluster, console, args).await,
+        KeyCommand::Move(args) => members::move_primary(&cluster, console, args).await,
+        KeyCommand::EachRegion(command) => each_region::run(&cluster, console, command).await,
         KeyCommand::List => list::run(&cluster, console).await,
         KeyCommand::Show(args) => show::run(&cluster, console, args).await,
     }

@@ -35,11 +35,7 @@ pub async fn run(
             "import its first material with --all-regions",
         ));
     }
-    let spread = Spread {
-        console,
-        key,
-        show_changes: false,
-    };
+    let spread = Spread::steps(console, key);
     let gaps = gaps(&regions, watch.set());
     let mut unknown = Vec::new();
     for gap in &gaps {

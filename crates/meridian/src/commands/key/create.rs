@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest, ReplicateKeyRequest};
+use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest};
 
 use super::spread::{self, Spread};
 use crate::client::{Cluster, Region};
@@ -79,11 +79,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: CreateArgs) -> anyho
         valid_to: None,
         description: None,
     });
-    let spread = Spread {
-        console,
-        key: &key,
-        show_changes: false,
-    };
+    let spread = Spread::steps(console, &key);
     spread.step(key.primary().name(), &format!("created {}", key.key_id));
     let (primary, replicas) = (key.primary(), &key.regions[1..]);
     let first_material = match &import {
@@ -94,10 +90,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: CreateArgs) -> anyho
         ),
         None => None,
     };
-    for replica in replicas {
-        replicate(&key, replica).await?;
-        spread.step(replica.name(), "replica on its way");
-    }
+    spread.replicate(replicas).await?;
     if let (Some(import), Some(id)) = (&import, &first_material) {
         spread.import_rest(import, id, replicas, &mut watch).await?;
     }
@@ -179,16 +172,6 @@ fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>>
         chosen.push(find(name)?);
     }
     Ok(chosen)
-}
-
-async fn replicate(key: &Located, replica: &Region) -> anyhow::Result<()> {
-    let request = ReplicateKeyRequest {
-        key_id: Some(key.key_id.clone()),
-        replica_region: Some(replica.name().to_owned()),
-        ..Default::default()
-    };
-    key.primary().replicate_key(request).await?;
-    Ok(())
 }
 
 /// Names the key in each of its regions: aliases are not shared by regions.

@@ -17,7 +17,6 @@ use crate::console::Console;
 use crate::failure::advice;
 use crate::import::Import;
 use crate::key_set::{CURRENT, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, short};
-use crate::locate::locate;
 use crate::material::MaterialSource;
 use crate::report;
 use crate::span;
@@ -79,7 +78,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: ImportArgs) -> anyho
     };
     let materials: anyhow::Result<Vec<_>> = sources.iter().map(MaterialSource::take).collect();
     let materials = materials?;
-    let key = locate(cluster, &args.key.key, args.key.from.as_deref()).await?;
+    let key = args.key.locate(cluster).await?;
     let valid_to = args.expiry.moment(cluster).await?;
     if args.again {
         return again::run(console, &key, &materials, valid_to).await;
@@ -103,11 +102,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: ImportArgs) -> anyho
     };
     spread::keep(material, args.save.as_deref(), console)?;
     let mut watch = first_look(&key).await?;
-    let spread = Spread {
-        console,
-        key: &key,
-        show_changes: false,
-    };
+    let spread = Spread::steps(console, &key);
     let id = spread.import(&import, &regions, &mut watch).await?;
     spread.look_around(&id, &mut watch).await?;
     if let Some(primary) = watch.set().at(key.primary().name()) {

@@ -14,7 +14,7 @@ use crate::console::{Console, good};
 use crate::failure::advice;
 use crate::import::Import;
 use crate::key_set::{CURRENT, KeySet, NON_CURRENT, PENDING_ROTATION, short};
-use crate::locate::{Located, locate};
+use crate::locate::Located;
 use crate::material::MaterialSource;
 use crate::report;
 use crate::watch::{Watch, WatchUpdate};
@@ -41,7 +41,7 @@ pub struct RotateArgs {
 }
 
 pub async fn run(cluster: &Cluster, console: Console, args: RotateArgs) -> anyhow::Result<()> {
-    let key = locate(cluster, &args.key.key, args.key.from.as_deref()).await?;
+    let key = args.key.locate(cluster).await?;
     if args.new_material.is_some() && key.origin != "EXTERNAL" {
         return Err(advice(
             format!(

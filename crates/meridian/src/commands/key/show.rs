@@ -7,7 +7,7 @@ use clap::Args;
 use super::KeyRef;
 use crate::client::Cluster;
 use crate::console::Console;
-use crate::locate::{Located, locate};
+use crate::locate::Located;
 use crate::report;
 use crate::watch::Watch;
 
@@ -21,7 +21,7 @@ pub struct ShowArgs {
 }
 
 pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow::Result<()> {
-    let key = locate(cluster, &args.key.key, args.key.from.as_deref()).await?;
+    let key = args.key.locate(cluster).await?;
     let watch = first_look(&key).await?;
     report::print(console, &key, watch.set());
     Ok(())

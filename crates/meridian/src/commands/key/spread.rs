@@ -1,8 +1,9 @@
-//! One material into several regions, with a progress line for each.
+//! A key or one of its materials into several regions, with a progress line for each.
 
 use std::path::Path;
 use std::time::Duration;
 
+use meridian_proto::v1::ReplicateKeyRequest;
 use serde_json::json;
 
 use crate::call_failed::CallFailed;
@@ -26,7 +27,33 @@ pub struct Spread<'a> {
     pub show_changes: bool,
 }
 
-impl Spread<'_> {
+impl<'a> Spread<'a> {
+    /// Shows the steps, and not each change.
+    pub fn steps(console: Console, key: &'a Located) -> Self {
+        Self {
+            console,
+            key,
+            show_changes: false,
+        }
+    }
+
+    /// Has the primary create replicas in these regions.
+    ///
+    /// # Errors
+    /// If it refuses one; those after it have not been tried.
+    pub async fn replicate(&self, replicas: &[Region]) -> Result<(), CallFailed> {
+        for replica in replicas {
+            let request = ReplicateKeyRequest {
+                key_id: Some(self.key.key_id.clone()),
+                replica_region: Some(replica.name().to_owned()),
+                ..Default::default()
+            };
+            self.key.primary().replicate_key(request).await?;
+            self.step(replica.name(), "replica on its way");
+        }
+        Ok(())
+    }
+
     /// Imports into the regions, of which the primary is the first if it is
     /// among them, and gives the material's id.
     ///

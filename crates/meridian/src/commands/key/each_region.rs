@@ -1,0 +1,216 @@
+//! `meridian key enable`, `disable`, `delete` and the like: what the regions of a key do not share,
+//! so that each of them has to be told.
+
+use clap::{Args, Subcommand};
+use futures::future::join_all;
+use meridian_kms::Request;
+use meridian_proto::v1::*;
+
+use super::KeyRef;
+use super::show::first_look;
+use super::spread::Spread;
+use crate::client::{Cluster, Region};
+use crate::console::{Console, bad};
+use crate::failure::advice;
+use crate::key_set::short;
+use crate::locate::{Located, alias_name, describe};
+use crate::report;
+
+#[derive(Subcommand)]
+pub enum Command {
+    /// Enable a key
+    Enable(Target),
+    /// Disable a key
+    Disable(Target),
+    /// Schedule the deletion of a key
+    Delete {
+        #[command(flatten)]
+        target: Target,
+        /// Days until it is gone, from 7 to 30
+        #[arg(long, default_value_t = 30)]
+        days: i32,
+    },
+    /// Cancel the deletion of a key, which is disabled then
+    CancelDeletion(Target),
+    /// Delete imported material; `key import --again` brings it back
+    DeleteMaterial {
+        #[command(flatten)]
+        target: Target,
+        /// ID of the material, or its beginning as `key show` prints it
+        material: String,
+    },
+    /// Give a key an alias
+    Alias(Alias),
+    /// Delete an alias of a key
+    DeleteAlias(Alias),
+}
+
+#[derive(Args)]
+pub struct Alias {
+    #[command(flatten)]
+    target: Target,
+    /// The alias, with or without `alias/` in front
+    name: String,
+}
+
+#[derive(Args)]
+pub struct Target {
+    #[command(flatten)]
+    key: KeyRef,
+    #[command(flatten)]
+    regions: Regions,
+}
+
+#[derive(Args)]
+#[group(required = true, multiple = false)]
+struct Regions {
+    /// In these regions
+    #[arg(long, value_name = "REGION,...", value_delimiter = ',')]
+    region: Vec<String>,
+    /// In every region of the key
+    #[arg(long)]
+    all_regions: bool,
+}
+
+/// Calls all the regions, also if one of them refuses.
+pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyhow::Result<()> {
+    let Target { key, regions } = command.target();
+    let key = key.locate(cluster).await?;
+    let mut regions = match regions.all_regions {
+        true => key.regions.clone(),
+        false => key.choose(&regions.region)?,
+    };
+    if let Command::DeleteAlias(alias) = &command {
+        regions = with_alias(&key, regions, &alias_name(&alias.name)).await?;
+    }
+    let (request, done) = command.request(&key).await?;
+    let spread = Spread::steps(console, &key);
+    // The primary comes last: replicas forget pending material that it has deleted.
+    regions.sort_by_key(|it| it.name() == key.primary().name());
+    let mut failure = None;
+    for region in &regions {
+        match region.call(&request).await {
+            Ok(_) => spread.step(region.name(), &done),
+            Err(failed) if regions.len() == 1 => return Err(failed.into()),
+            Err(failed) => {
+                spread.step(region.name(), &format!("{} {failed}", bad("failed:")));
+                failure.get_or_insert(failed);
+            }
+        }
+    }
+    if let Some(failed) = failure {
+        return Err(failed.into());
+    }
+    if console.is_json() {
+        report::print(console, &key, first_look(&key).await?.set());
+    }
+    Ok(())
+}
+
+impl Command {
+    fn target(&self) -> &Target {
+        match self {
+            Self::Enable(target)
+            | Self::Disable(target)
+            | Self::Delete { target, .. }
+            | Self::CancelDeletion(target)
+            | Self::DeleteMaterial { target, .. }
+            | Self::Alias(Alias { target, .. })
+            | Self::DeleteAlias(Alias { target, .. }) => target,
+        }
+    }
+
+    /// What each region is asked, and what to say when it has done so.
+    async fn request(&self, key: &Located) -> anyhow::Result<(Request, String)> {
+        let key_id = Some(key.key_id.clone());
+        Ok(match self {
+            Self::Enable(_) => (
+                Request::EnableKey(EnableKeyRequest { key_id }),
+                "enabled".into(),
+            ),
+            Self::Disable(_) => (
+                Request::DisableKey(DisableKeyRequest { key_id }),
+                "disabled".into(),
+            ),
+            Self::Delete { days, .. } => (
+                Request::ScheduleKeyDeletion(ScheduleKeyDeletionRequest {
+                    key_id,
+                    pending_window_in_days: Some(*days),
+                }),
+                "scheduled the deletion".into(),
+            ),
+            Self::CancelDeletion(_) => (
+                Request::CancelKeyDeletion(CancelKeyDeletionRequest { key_id }),
+                "cancelled the deletion".into(),
+            ),
+            Self::DeleteMaterial { material, .. } => {
+                let id = material_id(key, material).await?;
+                let done = format!("deleted {}", short(&id));
+                let request = DeleteImportedKeyMaterialRequest {
+                    key_id,
+                    key_material_id: Some(id),
+                };
+                (Request::DeleteImportedKeyMaterial(request), done)
+            }
+            Self::Alias(Alias { name, .. }) => (
+                Request::CreateAlias(CreateAliasRequest {
+                    alias_name: Some(alias_name(name)),
+                    target_key_id: key_id,
+                }),
+                format!("created {}", alias_name(name)),
+            ),
+            Self::DeleteAlias(Alias { name, .. }) => (
+                Request::DeleteAlias(DeleteAliasRequest {
+                    alias_name: Some(alias_name(name)),
+                }),
+                format!("deleted {}", alias_name(name)),
+            ),
+        })
+    }
+}
+
+/// The regions that have an alias. DeleteAlias names no key, and in some of them the alias may stand
+/// for another one.
+async fn with_alias(
+    key: &Located,
+    regions: Vec<Region>,
+    alias: &str,
+) -> anyhow::Result<Vec<Region>> {
+    let answers = join_all(regions.iter().map(|region| describe(region, alias))).await;
+    let mut found = Vec::new();
+    for (region, answer) in regions.into_iter().zip(answers) {
+        let named = match answer {
+            Err(failed) if failed.is("NotFoundException") => continue,
+            answer => answer?.key_id.unwrap_or_default(),
+        };
+        if named != key.key_id {
+            return Err(advice(
+                format!(
+                    "in {}, {alias} stands for another key: {named}",
+                    region.name()
+                ),
+                "nothing was deleted; name the regions that you mean with --region",
+            ));
+        }
+        found.push(region);
+    }
+    anyhow::ensure!(!found.is_empty(), "none of these regions has {alias}");
+    Ok(found)
+}
+
+async fn material_id(key: &Located, beginning: &str) -> anyhow::Result<String> {
+    let mut ids = first_look(key)
+        .await?
+        .set()
+        .material_ids(&key.region_names());
+    ids.retain(|id| !beginning.is_empty() && id.starts_with(beginning));
+    let how_many = match ids.len() {
+        1 => return Ok(ids.remove(0)),
+        0 => "no",
+        _ => "more than one",
+    };
+    Err(advice(
+        format!("the key has {how_many} material whose ID begins with {beginning:?}"),
+        format!("`meridian key show {}` lists them", key.key_id),
+    ))
+}

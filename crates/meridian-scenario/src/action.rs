@@ -36,7 +36,12 @@ pub enum Action {
     /// The time of all regions moves forward.
     Advance(Span),
     /// This is expected to hold.
-    Holds(Condition),
+    Holds {
+        /// What is expected.
+        condition: Condition,
+        /// How long the step waits for it.
+        within: Span,
+    },
     /// What each region knows of a key is shown.
     Show {
         /// The key.
@@ -114,7 +119,7 @@ impl Action {
         match self {
             Action::Call { region, .. } => vec![region.clone()],
             Action::Fault { fault, .. } => regions_of(fault),
-            Action::Holds(condition) => condition.regions.clone(),
+            Action::Holds { condition, .. } => condition.regions.clone(),
             Action::Heal(_)
             | Action::Advance(_)
             | Action::Show { .. }
@@ -139,7 +144,7 @@ impl Action {
             Action::Heal(Heal::All) => "heal all".into(),
             Action::Heal(Heal::One(id)) => format!("heal {id}"),
             Action::Advance(span) => format!("advance {span}"),
-            Action::Holds(condition) => format!("holds: {}", condition.words()),
+            Action::Holds { condition, .. } => format!("holds: {}", condition.words()),
             Action::Show { key, .. } => format!("show {key}"),
             Action::Say => String::new(),
             Action::Probe(it) => match &it.probe {

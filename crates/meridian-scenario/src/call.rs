@@ -29,6 +29,11 @@ pub enum Call {
         /// The key.
         key: String,
     },
+    /// DeleteAlias.
+    DeleteAlias {
+        /// Begins with `alias/`.
+        alias: String,
+    },
     /// ReplicateKey.
     Replicate {
         /// The key.
@@ -172,6 +177,7 @@ impl Call {
         match self {
             Call::Create { key, .. }
             | Call::CreateAlias { key, .. }
+            | Call::DeleteAlias { alias: key }
             | Call::Replicate { key, .. }
             | Call::Move { key, .. }
             | Call::Import { key, .. }
@@ -195,6 +201,7 @@ impl Call {
         match self {
             Call::Create { .. } => "CreateKey",
             Call::CreateAlias { .. } => "CreateAlias",
+            Call::DeleteAlias { .. } => "DeleteAlias",
             Call::Replicate { .. } => "ReplicateKey",
             Call::Move { .. } => "UpdatePrimaryRegion",
             Call::Import { .. } => "ImportKeyMaterial",

@@ -43,7 +43,7 @@ impl<'a> Names<'a> {
                 }
                 Action::Heal(_)
                 | Action::Advance(_)
-                | Action::Holds(_)
+                | Action::Holds { .. }
                 | Action::Show { .. }
                 | Action::Probe(_)
                 | Action::Say => {}

@@ -29,7 +29,7 @@ pub struct Performance {
     steps: Vec<StepProgress>,
     running: BTreeMap<u64, Running>,
     /// Steps whose regions do not show yet what they should.
-    shows: Vec<Show>,
+    looks: Vec<Look>,
     records: Vec<StepRecord>,
     /// Records of what has ended, by their places, that nobody was told.
     news: Vec<usize>,
@@ -44,8 +44,8 @@ pub struct Performance {
 /// How long regions may take to show what is expected, in milliseconds.
 const SHOWN_WITHIN_MS: i64 = 30_000;
 
-/// A step that shows a key.
-struct Show {
+/// A step that looks at a key.
+struct Look {
     /// Its place.
     step: usize,
     /// The place of its record.
@@ -80,7 +80,7 @@ impl Performance {
             start_ms: None,
             zero_ms: None,
             running: BTreeMap::new(),
-            shows: Vec::new(),
+            looks: Vec::new(),
             records: Vec::new(),
             news: Vec::new(),
             trouble: None,
@@ -150,8 +150,8 @@ impl Performance {
     }
 
     fn of_timeline(&mut self, now_ms: i64, zero_ms: i64, view: &View) -> Vec<Due> {
-        for show in std::mem::take(&mut self.shows) {
-            self.look(show, now_ms, view);
+        for look in std::mem::take(&mut self.looks) {
+            self.look(look, now_ms, view);
         }
         let mut due = Vec::new();
         for index in 0..self.steps.len() {
@@ -168,16 +168,26 @@ impl Performance {
         due
     }
 
-    /// Ends a step that shows a key, once it shows what is expected or time is up.
-    fn look(&mut self, show: Show, now_ms: i64, view: &View) {
-        let Action::Show { key, text } = &self.scenario.timeline[show.step].action else {
-            return;
+    /// Ends a step that looks at a key, once it sees what is expected or time is up.
+    fn look(&mut self, look: Look, now_ms: i64, view: &View) {
+        let (is_seen, ending) = match &self.scenario.timeline[look.step].action {
+            Action::Show { key, text } => {
+                let shown = view.show(key, &self.scenario.topology.regions);
+                (
+                    text.as_ref().is_none_or(|text| *text == shown),
+                    Ending::Shown(shown),
+                )
+            }
+            Action::Holds { condition, .. } => {
+                let holds = condition.holds(view);
+                (holds, Ending::Held(holds))
+            }
+            _ => return,
         };
-        let shown = view.show(key, &self.scenario.topology.regions);
-        if text.as_ref().is_none_or(|text| *text == shown) || now_ms >= show.until_ms {
-            self.step_ended(show.step, show.record, now_ms, Ending::Shown(shown));
+        if is_seen || now_ms >= look.until_ms {
+            self.step_ended(look.step, look.record, now_ms, ending);
         } else {
-            self.shows.push(show);
+            self.looks.push(look);
         }
     }
 
@@ -205,6 +215,11 @@ impl Performance {
         };
         let record = self.record(&name, time, Some(&action), now_ms, expected);
         self.records[record].say = self.scenario.timeline[index].say.clone();
+        let look = |within_ms: i64| Look {
+            step: index,
+            record,
+            until_ms: now_ms + within_ms,
+        };
         let task = match action {
             Action::Call {
                 region, node, call, ..
@@ -223,21 +238,15 @@ impl Performance {
             Action::Advance(span) => Task::Advance(span),
             Action::Probe(probe) => Task::Probe(probe),
             Action::Show { .. } => {
-                let show = Show {
-                    step: index,
-                    record,
-                    until_ms: now_ms + SHOWN_WITHIN_MS,
-                };
-                self.look(show, now_ms, view);
+                self.look(look(SHOWN_WITHIN_MS), now_ms, view);
                 return None;
             }
             Action::Say => {
                 self.step_ended(index, record, now_ms, Ending::Done);
                 return None;
             }
-            Action::Holds(condition) => {
-                let held = Ending::Held(condition.holds(view));
-                self.step_ended(index, record, now_ms, held);
+            Action::Holds { within, .. } => {
+                self.look(look(within.ms()), now_ms, view);
                 return None;
             }
         };
@@ -259,7 +268,7 @@ impl Performance {
         let start_ms = self.zero_ms.or(self.start_ms)?;
         let steps = (0..self.steps.len()).filter_map(|index| self.due_ms(index, self.zero_ms?));
         steps
-            .chain(self.shows.iter().map(|it| it.until_ms))
+            .chain(self.looks.iter().map(|it| it.until_ms))
             .chain([start_ms + self.scenario.time_limit.ms()])
             .min()
     }
@@ -270,7 +279,7 @@ impl Performance {
             matches!(step.trigger, Trigger::When(_)) && progress.held_ms.is_none()
         };
         let mut steps = self.scenario.timeline.iter().zip(&self.steps);
-        let looks = self.zero_ms.is_none() || !self.shows.is_empty();
+        let looks = self.zero_ms.is_none() || !self.looks.is_empty();
         !self.is_over() && (looks || steps.any(waits))
     }
 
@@ -281,7 +290,7 @@ impl Performance {
             is_in_vain || progress.is_spent(step)
         };
         let mut steps = self.scenario.timeline.iter().zip(&self.steps);
-        let idle = self.running.is_empty() && self.shows.is_empty();
+        let idle = self.running.is_empty() && self.looks.is_empty();
         let all = self.zero_ms.is_some() && idle && steps.all(spent);
         self.trouble.is_some() || self.time_is_over || all
     }

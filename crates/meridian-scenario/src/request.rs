@@ -50,6 +50,9 @@ impl Bindings {
                 alias_name: Some(alias.clone()),
                 target_key_id: key_id,
             }),
+            Call::DeleteAlias { alias } => Request::DeleteAlias(DeleteAliasRequest {
+                alias_name: Some(alias.clone()),
+            }),
             Call::Replicate { to, .. } => Request::ReplicateKey(ReplicateKeyRequest {
                 key_id,
                 replica_region: Some(to.clone()),

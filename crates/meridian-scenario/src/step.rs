@@ -115,7 +115,7 @@ struct StepLine {
     text: Option<String>,
     /// The user's own application is asked.
     probe: Option<Probe>,
-    /// With `probe`: it is asked again until it is as expected, for so long.
+    /// With `holds` and `probe`: the step tries again until it is as expected, for so long.
     within: Option<Span>,
     /// What is printed when the step is done; alone it is a heading.
     say: Option<String>,
@@ -177,7 +177,10 @@ impl StepLine {
             self.wrong(name)?,
             heal.map(Action::Heal),
             self.advance.take().map(Action::Advance),
-            self.holds.take().map(Action::Holds),
+            self.holds.take().map(|condition| Action::Holds {
+                condition,
+                within: self.within.take().unwrap_or_default(),
+            }),
             self.show.take().map(|key| Action::Show {
                 key,
                 text: self.text.take(),
@@ -244,7 +247,7 @@ impl StepLine {
             (self.region.is_some(), "region goes with call"),
             (self.node.is_some(), "node goes with call"),
             (self.expect.is_some(), "expect goes with call and probe"),
-            (self.within.is_some(), "within goes with probe"),
+            (self.within.is_some(), "within goes with holds and probe"),
             (self.lasting.is_some(), "for goes with fault"),
             (self.text.is_some(), "text goes with show"),
         ];

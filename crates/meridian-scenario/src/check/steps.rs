@@ -115,7 +115,7 @@ impl<'a> Check<'a> {
             }
             Action::Heal(Heal::One(id)) => self.unless_ok(&["heal"], self.names.fault(id)),
             Action::Heal(Heal::All) | Action::Advance(_) | Action::Probe(_) | Action::Say => {}
-            Action::Holds(condition) => self.condition("holds", condition),
+            Action::Holds { condition, .. } => self.condition("holds", condition),
             Action::Show { key, .. } => self.unless_ok(&["show"], self.names.key(key)),
         }
     }
@@ -159,7 +159,9 @@ impl<'a> Check<'a> {
                 }
             }
             Call::Grant { to, .. } => self.unless_ok(&[variant], account(to)),
-            Call::CreateAlias { alias, .. } if !alias.starts_with("alias/") => {
+            Call::CreateAlias { alias, .. } | Call::DeleteAlias { alias }
+                if !alias.starts_with("alias/") =>
+            {
                 self.wrong(&[variant], "the name of an alias begins with alias/");
             }
             _ => {}

@@ -239,3 +239,17 @@ fn a_call_of_the_application_waits_for_its_step() {
         "not run: the application has made no call Decrypt"
     );
 }
+
+#[test]
+fn the_next_step_waits_as_long_as_something_may_take_to_hold() {
+    let text = format!(
+        "version: 1\nname: story\ntimeline:\n  - {{holds: {{key: orders}}, within: 500ms}}\n  \
+         - {{heal: all}}\n{CREATE}"
+    );
+    let mut it = Performance::new(crate::read(&text).expect("the scenario is right"));
+    let view = View::default();
+    assert!(it.due(0, &view).is_empty());
+    assert_eq!(it.next_time(), Some(500));
+    assert_eq!(it.due(500, &view).len(), 1);
+    assert_eq!(it.into_records().0[0].met, Some(false));
+}

@@ -1,17 +1,25 @@
 //! What nodes in other processes notice: of each region the lives of its keys, as one of its nodes
 //! sees them, and of each node the calls of its clients.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use meridian_kms::RegionName;
-use meridian_proto::node::v1::{WatchEventsRequest, WatchEventsResponse};
+use meridian_proto::node::v1::watch_events_request::Since as Asked;
+use meridian_proto::node::v1::watch_events_response::Event as Sent;
+use meridian_proto::node::v1::{EventPosition, WatchEventsRequest, WatchEventsResponse};
 use serde_json::Value;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
+use tonic::Status;
 
+use crate::clock::machine_now_ms;
+use crate::core::Core;
+use crate::events::all_events::{Source, sent_by};
+use crate::events::event::Event;
+use crate::events::recent_events::{Batch, Position, RecentEvents, Since};
 use crate::peers::directory::Directory;
 use crate::start::all_regions::AllRegions;
 
@@ -24,122 +32,229 @@ pub struct Elsewhere {
     pub regions: Arc<AllRegions>,
 }
 
-/// Whom to follow.
-enum Source {
+#[derive(Clone)]
+struct Followed {
+    whom: Whom,
+    directory: Arc<Directory>,
+    /// When the events of this process began.
+    began_ms: i64,
+}
+
+#[derive(Clone)]
+enum Whom {
     /// Any node of a region, for its keys.
-    Region(RegionName),
+    Region { name: RegionName, place: usize },
     /// A node by its address, for its clients.
     Node(String),
 }
 
 impl Elsewhere {
-    /// Whether all nodes are in this process.
-    pub fn is_empty(&self) -> bool {
-        self.sources().is_empty()
-    }
-
-    fn sources(&self) -> Vec<Source> {
-        let mut sources = Vec::new();
-        for region in self.directory.names() {
+    /// All others, always in the same order. The times of their events count from `began_ms`.
+    pub fn sources(&self, began_ms: i64) -> Vec<Box<dyn Source>> {
+        let mut all = Vec::new();
+        for (place, region) in self.directory.names().into_iter().enumerate() {
             let nodes = self.directory.nodes(&region).into_iter();
             let others = nodes.filter(|node| !self.regions.has(&region, node.id));
-            sources.extend(others.map(|node| Source::Node(node.peer_address)));
+            all.extend(others.map(|node| Whom::Node(node.peer_address)));
             if self.regions.local(&region).is_none() {
-                sources.push(Source::Region(region));
+                all.push(Whom::Region {
+                    name: region,
+                    place,
+                });
             }
         }
-        sources
-    }
-
-    /// The events of all others as JSON. Their times count from when the events here began.
-    pub fn follow(&self, began_ms: i64) -> BoxStream<'static, String> {
-        let (sender, receiver) = mpsc::channel(64);
-        let mut tasks = JoinSet::new();
-        for source in self.sources() {
-            tasks.spawn(follow(
-                self.directory.clone(),
-                source,
-                began_ms,
-                sender.clone(),
-            ));
-        }
-        // The tasks end with whoever listens.
-        futures::stream::unfold((receiver, tasks), async |(mut receiver, tasks)| {
-            let event = receiver.recv().await?;
-            Some((event, (receiver, tasks)))
-        })
-        .boxed()
+        let followed = |whom| Followed {
+            whom,
+            directory: self.directory.clone(),
+            began_ms,
+        };
+        all.into_iter()
+            .map(|it| Box::new(followed(it)) as _)
+            .collect()
     }
 }
 
-async fn follow(
-    directory: Arc<Directory>,
-    source: Source,
-    began_ms: i64,
-    events: mpsc::Sender<String>,
-) {
-    let mut last_ms = i64::MIN;
-    loop {
-        let addresses = match &source {
-            Source::Region(region) => directory.to_ask(region),
-            Source::Node(address) => vec![address.clone()],
-        };
-        let keys = matches!(source, Source::Region(_));
-        for address in addresses {
-            let Ok(mut client) = directory.client(&address) else {
-                continue;
+impl Source for Followed {
+    fn region(&self) -> Option<usize> {
+        match self.whom {
+            Whom::Region { place, .. } => Some(place),
+            Whom::Node(_) => None,
+        }
+    }
+
+    fn batches(&self, since: Since) -> BoxStream<'static, Option<Batch>> {
+        sent_by(|batches| self.clone().follow(since, batches))
+    }
+}
+
+impl Followed {
+    async fn follow(self, mut since: Since, batches: mpsc::Sender<Option<Batch>>) -> Option<()> {
+        let keys = self.region().is_some();
+        loop {
+            let addresses = match &self.whom {
+                Whom::Region { name, .. } => self.directory.to_ask(name),
+                Whom::Node(address) => vec![address.clone()],
             };
-            let Ok(answer) = client.watch_events(WatchEventsRequest { keys }).await else {
-                continue;
-            };
-            let mut batches = answer.into_inner();
-            while let Some(Ok(batch)) = batches.next().await {
-                for event in news(batch, began_ms, &mut last_ms) {
-                    if events.send(event).await.is_err() {
-                        return;
+            for address in addresses {
+                let Ok(mut client) = self.directory.client(&address) else {
+                    continue;
+                };
+                let request = request(keys, since);
+                let Ok(answers) = client.watch_events(request).await else {
+                    continue;
+                };
+                let mut answers = answers.into_inner();
+                while let Some(Ok(answer)) = answers.next().await {
+                    let mut batch = batch(answer, self.began_ms);
+                    if keys && batch.begins && matches!(since, Since::Position(_)) {
+                        keep_newest(&mut batch, machine_now_ms() - self.began_ms);
                     }
+                    since = Since::Position(batch.end);
+                    batches.send(Some(batch)).await.ok()?;
                 }
             }
+            batches.send(None).await.ok()?;
+            tokio::time::sleep(PAUSE).await;
         }
-        tokio::time::sleep(PAUSE).await;
     }
 }
 
-/// The events that are new here: a node that is asked again tells everything that it knows.
-fn news(batch: WatchEventsResponse, began_ms: i64, last_ms: &mut i64) -> Vec<String> {
-    let known_ms = *last_ms;
-    let events = batch.events.iter().filter_map(|event| {
-        let mut event: Value = serde_json::from_str(event).ok()?;
-        let at_ms = event["at_ms"].as_i64()? + batch.began_ms - began_ms;
-        event["at_ms"] = at_ms.into();
-        *last_ms = at_ms.max(*last_ms);
-        (at_ms > known_ms).then(|| event.to_string())
+fn request(keys: bool, since: Since) -> WatchEventsRequest {
+    let since = match since {
+        Since::Beginning => None,
+        Since::Now => Some(Asked::Now(true)),
+        Since::Position(Position { began_ms, next }) => {
+            Some(Asked::Position(EventPosition { began_ms, next }))
+        }
+    };
+    WatchEventsRequest { keys, since }
+}
+
+/// A node that starts applies its log again. Somebody who has followed the keys before must not see
+/// them go through their past once more.
+///
+/// # Errors
+/// If it cannot catch up, because its region has no leader.
+pub async fn catch_up(
+    core: &Core,
+    events: &RecentEvents,
+    asked: &WatchEventsRequest,
+) -> Result<(), Status> {
+    let followed_another =
+        matches!(asked.since, Some(Asked::Position(it)) if it.began_ms != events.began_ms());
+    if asked.keys && followed_another {
+        if !core.has_caught_up() && !core.barrier().await {
+            return Err(Status::unavailable("this node has not caught up yet"));
+        }
+        events.next_look().await;
+    }
+    Ok(())
+}
+
+/// What this process tells another one that asks.
+pub fn answer(
+    events: Arc<RecentEvents>,
+    WatchEventsRequest { keys, since }: WatchEventsRequest,
+) -> BoxStream<'static, WatchEventsResponse> {
+    let since = match since {
+        None => Since::Beginning,
+        Some(Asked::Now(_)) => Since::Now,
+        Some(Asked::Position(EventPosition { began_ms, next })) => {
+            Since::Position(Position { began_ms, next })
+        }
+    };
+    let answers = events.follow(since).map(move |batch| {
+        let wanted = batch.events.into_iter().filter(|(_, event)| match keys {
+            true => event.key().is_some(),
+            false => event.is_about_calls(),
+        });
+        let sent = wanted.map(|(next, event)| Sent {
+            json: event.to_json(),
+            next,
+        });
+        let Position { began_ms, next } = batch.end;
+        WatchEventsResponse {
+            begins: batch.begins,
+            events: sent.collect(),
+            end: Some(EventPosition { began_ms, next }),
+        }
     });
-    events.collect()
+    answers.boxed()
+}
+
+/// The events of an answer, with times that count from when the events here began.
+fn batch(answer: WatchEventsResponse, began_here_ms: i64) -> Batch {
+    let EventPosition { began_ms, next } = answer.end.unwrap_or_default();
+    let events = answer.events.into_iter().filter_map(|Sent { json, next }| {
+        let mut event: Value = serde_json::from_str(&json).ok()?;
+        event["at_ms"] = (event["at_ms"].as_i64()? + began_ms - began_here_ms).into();
+        Some((next, Event::Elsewhere(event)))
+    });
+    Batch {
+        begins: answer.begins,
+        events: events.collect(),
+        end: Position { began_ms, next },
+    }
+}
+
+/// Another node tells its own past, of which the reader knows some part. It gets how each key is now.
+fn keep_newest(batch: &mut Batch, now_ms: i64) {
+    let mut newest = BTreeMap::new();
+    for (_, event) in batch.events.drain(..) {
+        if let Event::Elsewhere(mut event) = event {
+            let key = event["key"].get("key").unwrap_or(&event["key"]).to_string();
+            event["at_ms"] = now_ms.into();
+            event["earlier"] = true.into();
+            newest.insert(key, event);
+        }
+    }
+    batch
+        .events
+        .extend(newest.into_values().map(|it| (None, Event::Elsewhere(it))));
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::events::all_events::tests::{begun, refuse};
+
+    #[tokio::test]
+    async fn each_event_comes_once_with_the_time_of_this_process() {
+        let there = begun();
+        let mut since = Since::Beginning;
+        // Both have the same time.
+        for code in ["First", "Second"] {
+            refuse(&there, code);
+            let answer = answer(there.clone(), request(false, since)).next().await;
+            let batch = batch(answer.expect("it answers"), there.began_ms() - 100);
+            let [(_, Event::Elsewhere(event))] = &batch.events[..] else {
+                panic!("one event is new, not {:?}", batch.events);
+            };
+            assert_eq!(event["code"], code);
+            assert_eq!(event["at_ms"], 100);
+            since = Since::Position(batch.end);
+        }
+    }
 
     #[test]
-    fn an_event_has_the_time_of_this_process_and_comes_once() {
-        let batch = |at_ms: &[i64]| WatchEventsResponse {
-            began_ms: 1_000,
-            events: at_ms
-                .iter()
-                .map(|it| format!("{{\"at_ms\":{it}}}"))
-                .collect(),
-        };
-        let mut last_ms = i64::MIN;
-        let first = news(batch(&[5, 7, 7]), 900, &mut last_ms);
-        assert_eq!(
-            first,
-            ["{\"at_ms\":105}", "{\"at_ms\":107}", "{\"at_ms\":107}"]
-        );
-        assert_eq!(
-            news(batch(&[5, 7, 9]), 900, &mut last_ms),
-            ["{\"at_ms\":109}"]
-        );
+    fn of_the_past_of_another_node_only_the_end_is_told() {
+        let past = [
+            json!({"at_ms": 1, "key": {"key": "a", "state": "Enabled"}}),
+            json!({"at_ms": 2, "key": {"key": "b", "state": "Enabled"}}),
+            json!({"at_ms": 3, "key": {"key": "a", "state": "Disabled"}}),
+            json!({"at_ms": 4, "key": "b"}),
+        ];
+        let mut batch = batch(WatchEventsResponse::default(), 0);
+        batch
+            .events
+            .extend(past.map(|it| (Some(1), Event::Elsewhere(it))));
+        keep_newest(&mut batch, 9);
+        let end = json!([
+            [null, {"at_ms": 9, "earlier": true, "key": {"key": "a", "state": "Disabled"}}],
+            [null, {"at_ms": 9, "earlier": true, "key": "b"}],
+        ]);
+        assert_eq!(json!(batch.events), end);
     }
 }

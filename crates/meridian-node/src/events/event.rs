@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use meridian_judge::history::HistoryEvent;
-use meridian_kms::RegionName;
+use meridian_kms::{KeyRef, RegionName};
 use serde::Serialize;
 
 /// Something that has happened.
@@ -12,7 +12,15 @@ use serde::Serialize;
 pub enum Event {
     /// As a history has it: what became of a key, or a fault.
     Recorded(Arc<HistoryEvent>),
+    /// How a key is where the events begin. It became so at some time before.
+    Earlier {
+        #[serde(flatten)]
+        event: Arc<HistoryEvent>,
+        earlier: bool,
+    },
     Live(LiveEvent),
+    /// Any of these, from another process.
+    Elsewhere(serde_json::Value),
 }
 
 /// What only a running cluster tells.
@@ -33,6 +41,12 @@ pub enum LiveEvent {
     },
     /// Everything that was kept has been sent. What follows is new.
     Now { at_ms: i64 },
+    /// No node of a region answers this process, so nothing is told of its keys; or one does again.
+    Contact {
+        at_ms: i64,
+        region: usize,
+        answers: bool,
+    },
     /// Calls that have ended, in sums.
     Calls {
         /// When the time ended that they ended in.
@@ -67,19 +81,23 @@ impl Event {
         serde_json::to_string(self).expect("an event is JSON")
     }
 
-    pub fn is_beginning(&self) -> bool {
-        matches!(self, Event::Live(LiveEvent::Begin { .. }))
+    pub fn earlier(event: HistoryEvent) -> Event {
+        Event::Earlier {
+            event: Arc::new(event),
+            earlier: true,
+        }
     }
 
-    /// Whether it says what became of a key.
-    pub fn is_about_a_key(&self) -> bool {
-        let Event::Recorded(event) = self else {
-            return false;
+    /// The key, if it says what became of one in this process.
+    pub fn key(&self) -> Option<KeyRef> {
+        let (Event::Recorded(event) | Event::Earlier { event, .. }) = self else {
+            return None;
         };
-        matches!(
-            **event,
-            HistoryEvent::Saw { .. } | HistoryEvent::Gone { .. }
-        )
+        match &**event {
+            HistoryEvent::Saw { key, .. } => Some(key.key),
+            HistoryEvent::Gone { key, .. } => Some(*key),
+            _ => None,
+        }
     }
 
     /// Whether it says what became of clients' calls.

@@ -1,5 +1,6 @@
 //! What happens in the cluster, for whoever looks: `GET /events`.
 
+pub mod all_events;
 pub mod elsewhere;
 pub mod event;
 pub mod event_stream;

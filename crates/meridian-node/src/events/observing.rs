@@ -158,6 +158,8 @@ struct CallCounts {
 impl CallCounts {
     /// The calls since the last sum, if it is time for the next one and there were any.
     fn since_last(&mut self, metrics: &Metrics, now: &Situation, at_ms: i64) -> Option<Event> {
+        // Sums that begin a little later each time would leave a second without calls now and then.
+        let at_ms = at_ms - at_ms % SUM_LENGTH_MS;
         let lasted_ms = at_ms - self.at_ms;
         if lasted_ms < SUM_LENGTH_MS {
             return None;

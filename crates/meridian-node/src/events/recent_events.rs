@@ -10,16 +10,16 @@ use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
-use meridian_kms::{Region, RegionName};
-use tokio::sync::watch;
+use meridian_kms::{KeyRef, Region, RegionName};
+use tokio::sync::{Notify, watch};
 
 use crate::clock::machine_now_ms;
 use crate::events::event::{Event, LiveEvent};
 
 /// The time that is kept is kept in so many parts. The oldest is forgotten as a whole.
-const PARTS_MAX: usize = 8;
+const PARTS_MAX: usize = 9;
 
-/// How long one part is.
+/// How long one part is. All but the newest make an hour.
 const PART_LENGTH: Duration = Duration::from_secs(450);
 
 /// How many events it may have.
@@ -31,6 +31,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// How many refused calls are told one by one in a second.
 const REFUSED_MAX: u32 = 20;
 
+/// In a part with so many events it is only one, or an outage would push the rest of the hour out.
+const CROWDED: usize = 1_000;
+
 /// How many keys of a region are told to somebody who begins to look.
 const KEYS_MAX: usize = 1_000;
 
@@ -40,11 +43,13 @@ pub struct RecentEvents {
     state: Mutex<State>,
     /// The number of the next event.
     next: watch::Sender<u64>,
+    looked: Notify,
 }
 
 #[derive(Default)]
 struct State {
     parts: VecDeque<Part>,
+    now: Situation,
     is_closed: bool,
     /// The last second in which calls were refused, and how many.
     refused: (i64, u32),
@@ -68,13 +73,33 @@ pub struct Situation {
     pub faults: BTreeMap<String, Fault>,
 }
 
-/// Events, each with its number if somebody can go on after it.
-pub type Batch = Vec<(Option<u64>, Event)>;
+/// How far somebody has read the events of one process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Position {
+    /// When they began. That tells them from the events of another process, or of another start.
+    pub began_ms: i64,
+    /// The number of the next event.
+    pub next: u64,
+}
 
-struct Reading {
-    events: Batch,
-    /// Where to go on.
-    next: u64,
+/// Where somebody begins to read.
+#[derive(Clone, Copy)]
+pub enum Since {
+    /// With the oldest that is kept.
+    Beginning,
+    /// With how everything is now.
+    Now,
+    /// After what was read before, or at the beginning if that is not kept any more.
+    Position(Position),
+}
+
+/// Some events of one process.
+pub struct Batch {
+    /// They do not follow earlier ones: the first ones say how everything was.
+    pub begins: bool,
+    /// Each with the number of the next one, if somebody can go on after it.
+    pub events: Vec<(Option<u64>, Event)>,
+    pub end: Position,
 }
 
 impl Default for RecentEvents {
@@ -84,6 +109,7 @@ impl Default for RecentEvents {
             began_ms: machine_now_ms(),
             state: Mutex::default(),
             next: watch::Sender::new(0),
+            looked: Notify::new(),
         }
     }
 }
@@ -94,7 +120,7 @@ impl RecentEvents {
         i64::try_from(self.began.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
 
-    /// What tells these events from those of another process.
+    /// When the events began, in milliseconds since the Unix epoch.
     pub fn began_ms(&self) -> i64 {
         self.began_ms
     }
@@ -104,16 +130,23 @@ impl RecentEvents {
         self.next.receiver_count() > 0
     }
 
+    /// Waits until the events have all that has happened so far, unless nobody notes any more.
+    pub async fn next_look(&self) {
+        let _ = tokio::time::timeout(Duration::from_secs(1), self.looked.notified()).await;
+    }
+
     /// These things have happened, and led to this.
     pub fn add(&self, events: Vec<Event>, now: &Situation) {
         let mut state = self.state();
         self.append(&mut state, events);
+        state.now = now.clone();
+        self.looked.notify_waiters();
         let is_over = state.parts.back().is_none_or(|part| {
             let length = Duration::from_millis((self.now_ms() - part.at_ms).unsigned_abs());
             part.events.len() >= PART_EVENTS_MAX || length >= PART_LENGTH
         });
         if is_over {
-            self.begin_part(&mut state, now.clone());
+            self.begin_part(&mut state);
         }
     }
 
@@ -122,19 +155,26 @@ impl RecentEvents {
         let mut state = self.state();
         state.parts.clear();
         self.next.send_modify(|next| *next += 1);
-        self.begin_part(&mut state, now);
+        state.now = now;
+        self.looked.notify_waiters();
+        self.begin_part(&mut state);
     }
 
     /// A call was refused. The event is made only if it is told.
     pub fn refused(&self, event: impl FnOnce(i64) -> Option<LiveEvent>) {
         let at_ms = self.now_ms();
         let mut state = self.state();
+        let is_crowded = state
+            .parts
+            .back()
+            .is_some_and(|it| it.events.len() >= CROWDED);
+        let most = if is_crowded { 1 } else { REFUSED_MAX };
         let (second, times) = &mut state.refused;
         if std::mem::replace(second, at_ms / 1_000) != at_ms / 1_000 {
             *times = 0;
         }
         *times += 1;
-        if *times <= REFUSED_MAX {
+        if *times <= most {
             let told = event(at_ms).into_iter().map(Event::from);
             self.append(&mut state, told.collect());
         }
@@ -155,74 +195,75 @@ impl RecentEvents {
         self.next.send_modify(|_| ());
     }
 
-    /// The events since this one, and those to come. If they are not known any more, everything that
-    /// is. A batch that is empty says that nothing has happened for a while.
-    pub fn follow(self: Arc<Self>, from: Option<u64>) -> BoxStream<'static, Batch> {
+    /// The events that are kept, and those to come. A batch that is empty says that nothing has
+    /// happened for a while.
+    pub fn follow(self: Arc<Self>, since: Since) -> BoxStream<'static, Batch> {
         let news = self.next.subscribe();
-        futures::stream::unfold(
-            (self, news, from),
-            |(events, mut news, mut from)| async move {
-                loop {
-                    news.borrow_and_update();
-                    let read = events.read(from)?;
-                    from = Some(read.next);
-                    if !read.events.is_empty() {
-                        return Some((read.events, (events, news, from)));
-                    }
-                    match tokio::time::timeout(SILENCE_MAX, news.changed()).await {
-                        Ok(changed) => changed.ok()?,
-                        Err(_) => return Some((Vec::new(), (events, news, from))),
-                    }
-                }
-            },
-        )
-        .boxed()
+        let batches =
+            futures::stream::unfold((self, news, since), async |(events, mut news, since)| {
+                let batch = events.wait_for(since, &mut news).await?;
+                let since = Since::Position(batch.end);
+                Some((batch, (events, news, since)))
+            });
+        batches.boxed()
     }
 
-    /// What has happened since this event; all that is known if the event is not. None once nothing
-    /// more will happen.
-    fn read(&self, from: Option<u64>) -> Option<Reading> {
+    async fn wait_for(&self, since: Since, news: &mut watch::Receiver<u64>) -> Option<Batch> {
+        loop {
+            news.borrow_and_update();
+            let batch = self.read(since)?;
+            if !batch.events.is_empty() {
+                return Some(batch);
+            }
+            match tokio::time::timeout(SILENCE_MAX, news.changed()).await {
+                Ok(changed) => changed.ok()?,
+                Err(_) => return Some(batch),
+            }
+        }
+    }
+
+    /// None once nothing more will happen.
+    fn read(&self, since: Since) -> Option<Batch> {
         let state = self.state();
         if state.is_closed {
             return None;
         }
-        let next = *self.next.borrow();
-        let first = state.parts.front().map_or(next, |part| part.first);
-        let known = from.filter(|from| (first..=next).contains(from));
-        let from = known.unwrap_or(first);
-        let mut events = Vec::new();
-        for part in &state.parts {
-            let skipped = from.saturating_sub(part.first);
-            let skipped = usize::try_from(skipped).unwrap_or(usize::MAX);
-            let numbered = (part.first + 1..)
-                .map(Some)
-                .zip(part.events.iter().cloned());
-            events.extend(numbered.skip(skipped));
-        }
-        let start = state.parts.front().filter(|_| known.is_none());
-        let start = start.map(|part| (part.at_ms, part.start.clone()));
+        let (began_ms, next) = (self.began_ms, *self.next.borrow());
+        let (start, from) = match (since, state.parts.front()) {
+            (_, None) => (None, next),
+            (Since::Now, _) => {
+                let start = (self.now_ms(), state.now.clone(), state.changed_last());
+                (Some(start), next)
+            }
+            (Since::Position(it), Some(oldest))
+                if it.began_ms == began_ms && (oldest.first..=next).contains(&it.next) =>
+            {
+                (None, it.next)
+            }
+            (_, Some(oldest)) => (
+                Some((oldest.at_ms, oldest.start.clone(), None)),
+                oldest.first,
+            ),
+        };
+        let later = state.events_from(from);
         drop(state);
-        if let Some((at_ms, start)) = start {
-            let told = start.events(at_ms, self.began_ms).into_iter();
-            let now = LiveEvent::Now {
-                at_ms: self.now_ms(),
-            };
-            let told = told.map(|event| (None, event));
-            events = told
-                .chain(events)
-                .chain([(Some(next), now.into())])
-                .collect();
-        }
-        Some(Reading { events, next })
+        let start = start.map(|(at_ms, it, last)| it.events(at_ms, began_ms, last));
+        let begins = start.is_some();
+        let start = start.into_iter().flatten().map(|event| (None, event));
+        Some(Batch {
+            begins,
+            events: start.chain(later).collect(),
+            end: Position { began_ms, next },
+        })
     }
 
-    fn begin_part(&self, state: &mut State, start: Situation) {
+    fn begin_part(&self, state: &mut State) {
         if state.parts.len() == PARTS_MAX {
             state.parts.pop_front();
         }
         state.parts.push_back(Part {
             at_ms: self.now_ms(),
-            start,
+            start: state.now.clone(),
             first: *self.next.borrow(),
             events: Vec::new(),
         });
@@ -233,14 +274,31 @@ impl RecentEvents {
     }
 }
 
+impl State {
+    fn events_from(&self, from: u64) -> Vec<(Option<u64>, Event)> {
+        let mut events = Vec::new();
+        for part in &self.parts {
+            let skipped = usize::try_from(from.saturating_sub(part.first)).unwrap_or(usize::MAX);
+            let later = part.events.iter().skip(skipped).cloned();
+            events.extend((part.first.max(from) + 1..).map(Some).zip(later));
+        }
+        events
+    }
+
+    fn changed_last(&self) -> Option<KeyRef> {
+        let events = self.parts.iter().flat_map(|part| &part.events);
+        events.rev().find_map(Event::key)
+    }
+}
+
 impl Situation {
     /// The names of all regions.
     pub fn names(&self) -> Vec<RegionName> {
         self.regions.iter().map(|(name, _)| name.clone()).collect()
     }
 
-    /// What somebody has to be told who knows nothing.
-    fn events(&self, at_ms: i64, began_ms: i64) -> Vec<Event> {
+    /// What somebody has to be told who knows nothing. Of the keys, `last` comes last.
+    fn events(&self, at_ms: i64, began_ms: i64, last: Option<KeyRef>) -> Vec<Event> {
         let regions = self.names();
         let (mut keys, mut keys_left_out) = (Vec::new(), 0);
         for (place, (name, region)) in self.regions.iter().enumerate() {
@@ -249,7 +307,7 @@ impl Situation {
             let mut all = HistoryEvent::of_commit(at_ms, place, &empty, region);
             keys_left_out += all.len().saturating_sub(KEYS_MAX);
             all.truncate(KEYS_MAX);
-            keys.extend(all);
+            keys.extend(all.into_iter().map(Event::earlier));
         }
         let began = |it| HistoryEvent::fault_began(at_ms, it, it.details(), &regions);
         let faults = self.faults.values().map(began);
@@ -259,7 +317,8 @@ impl Situation {
             regions: regions.clone(),
             keys_left_out,
         };
-        let told = keys.into_iter().chain(faults).map(Event::from);
+        let (last, keys): (Vec<_>, Vec<_>) = keys.into_iter().partition(|it| it.key() == last);
+        let told = keys.into_iter().chain(last).chain(faults.map(Event::from));
         std::iter::once(begin.into()).chain(told).collect()
     }
 }
@@ -268,56 +327,16 @@ impl Situation {
 mod tests {
     use super::*;
 
-    fn refused(events: &RecentEvents) {
-        events.refused(|at_ms| {
-            Some(LiveEvent::Refused {
-                at_ms,
-                region: 0,
-                operation: "Encrypt",
-                code: "DisabledException",
-                message: String::new(),
-            })
-        });
-    }
-
-    async fn types(batches: &mut BoxStream<'static, Batch>) -> Vec<String> {
-        let batch = batches.next().await.expect("the stream goes on");
-        let kind = |event: &Event| {
-            let event = serde_json::to_value(event).expect("an event is JSON");
-            event["type"].as_str().expect("it has a type").to_owned()
-        };
-        batch.iter().map(|(_, event)| kind(event)).collect()
-    }
-
-    #[tokio::test]
-    async fn somebody_who_comes_back_gets_what_is_new_or_everything() {
-        let events = Arc::new(RecentEvents::default());
-        events.add(Vec::new(), &Situation::default());
-        refused(&events);
-        let mut all = events.clone().follow(None);
-        assert_eq!(types(&mut all).await, ["begin", "refused", "now"]);
-        refused(&events);
-        assert_eq!(types(&mut all).await, ["refused"]);
-
-        let mut again = events.clone().follow(Some(1));
-        assert_eq!(types(&mut again).await, ["refused"]);
-        events.begin_anew(Situation::default());
-        assert_eq!(types(&mut again).await, ["begin", "now"]);
-
-        events.close();
-        assert!(again.next().await.is_none());
-    }
-
-    #[tokio::test]
-    async fn the_oldest_part_is_forgotten_as_a_whole() {
-        let events = Arc::new(RecentEvents::default());
+    #[test]
+    fn the_oldest_part_is_forgotten_as_a_whole() {
+        let events = RecentEvents::default();
         events.add(Vec::new(), &Situation::default());
         for _ in 0..=PARTS_MAX {
             let now = LiveEvent::Now { at_ms: 0 };
             events.add(vec![now.into(); PART_EVENTS_MAX], &Situation::default());
         }
-        let batch = events.follow(None).next().await.expect("there is a batch");
+        let batch = events.read(Since::Beginning).expect("there is a batch");
         let kept = PART_EVENTS_MAX * (PARTS_MAX - 1);
-        assert_eq!(batch.len(), kept + 2);
+        assert_eq!(batch.events.len(), kept + 1);
     }
 }

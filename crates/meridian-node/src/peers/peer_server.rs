@@ -23,7 +23,7 @@ use tonic::{Request as Call, Response as Reply, Status};
 
 use crate::clock::machine_now_ms;
 use crate::core::Core;
-use crate::events::event::Event;
+use crate::events::elsewhere;
 use crate::events::recent_events::RecentEvents;
 use crate::faults::active_faults::ActiveFaults;
 use crate::peers::forwarded;
@@ -215,22 +215,9 @@ impl Node for PeerServer {
         &self,
         call: Call<v1::WatchEventsRequest>,
     ) -> PeerResult<Self::WatchEventsStream> {
-        let is_wanted = match call.into_inner().keys {
-            true => Event::is_about_a_key,
-            false => Event::is_about_calls,
-        };
-        let began_ms = self.events.began_ms();
-        let batches = self.events.clone().follow(None).map(move |batch| {
-            let wanted = batch
-                .iter()
-                .map(|(_, event)| event)
-                .filter(|it| is_wanted(it));
-            Ok(v1::WatchEventsResponse {
-                began_ms,
-                events: wanted.map(Event::to_json).collect(),
-            })
-        });
-        Ok(Reply::new(batches.boxed()))
+        elsewhere::catch_up(&self.core, &self.events, call.get_ref()).await?;
+        let batches = elsewhere::answer(self.events.clone(), call.into_inner());
+        Ok(Reply::new(batches.map(Ok).boxed()))
     }
 
     async fn read_index(

@@ -44,7 +44,11 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 14] = [
         READ_HISTORY,
         &["POST /meridian.v1.AuditLog/Watch"],
     ),
-    ("WatchEvents", READ_HISTORY, &["GET /events"]),
+    (
+        "WatchEvents",
+        READ_HISTORY,
+        &["GET /events", "GET /events/now"],
+    ),
     (
         "ListFaults",
         LOOK,

@@ -47,8 +47,8 @@ def test_the_console_where_callers_have_to_prove_who_they_are(tmp_path: Path):
 
 
 @contextmanager
-def nodes(directory: Path, *regions: str) -> Iterator[str]:
-    """A cluster as somebody runs it for long: a process for each region. Gives its endpoint."""
+def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, int]]:
+    """A process for each region. Gives the endpoint of the first, and the pid of the last."""
     with ExitStack() as taken:
         ports = [
             taken.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in ("", *regions)
@@ -76,7 +76,7 @@ def nodes(directory: Path, *regions: str) -> Iterator[str]:
         while not is_healthy(door):
             assert time.monotonic() < deadline, "the cluster is not healthy"
             time.sleep(POLL_S)
-        yield f"http://{door}"
+        yield f"http://{door}", process.pid
 
 
 def is_healthy(address: str) -> bool:
@@ -88,8 +88,8 @@ def is_healthy(address: str) -> bool:
 
 
 def test_the_console_of_a_cluster_that_forbids_faults(tmp_path: Path):
-    with nodes(tmp_path, US, EU) as endpoint:
-        look("without_faults", MERIDIAN_ENDPOINT=endpoint)
+    with nodes(tmp_path, US, EU) as (endpoint, pid):
+        look("without_faults", MERIDIAN_ENDPOINT=endpoint, OTHER_PID=str(pid))
 
 
 def test_a_report_leads_from_a_broken_promise_to_its_cause(tmp_path: Path):

@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 from pathlib import Path
 
 from cluster import binary
@@ -11,8 +12,10 @@ PAGE = Path(__file__).resolve().parents[2] / "crates" / "meridian-report" / "pag
 
 def test_the_functions_of_the_page():
     command = ("node", "--test")
-    environment = os.environ | {"MERIDIAN_BIN": str(binary())}
+    # The aws command is installed beside Python.
+    path = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))
+    environment = os.environ | {"MERIDIAN_BIN": str(binary()), "PATH": path}
     finished = subprocess.run(
-        command, cwd=PAGE, env=environment, capture_output=True, text=True, timeout=120
+        command, cwd=PAGE, env=environment, capture_output=True, text=True, timeout=600
     )
     assert finished.returncode == 0, finished.stdout + finished.stderr

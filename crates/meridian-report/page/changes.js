@@ -12,16 +12,17 @@ const EMPTY = {
 
 /** The changes from what a region said of a key to what it says; `before` is missing for a new one. */
 export function changes(before, after) {
-  const { author, external, enabled, state } = after;
+  const { author, external, enabled, state, spec } = after;
   const old = before ?? { ...EMPTY, author, enabled, state };
   const isMultiRegion = after.key.includes("/mrk-");
+  const kind = { external, isMultiRegion, spec: spec === "SYMMETRIC_DEFAULT" ? undefined : spec };
   return [
-    !before && (author ? { type: "CreateKey", external, isMultiRegion } : { type: "joined" }),
+    !before && (author ? { type: "CreateKey", ...kind } : { type: "joined" }),
     ...names(old.aliases ?? [], after.aliases ?? []),
     ...(external ? bytes(old, after) : []),
     usability(old, after),
     !old.author && author && { type: "became primary" },
-    ...(old.author && author ? decisions(old, after) : []),
+    ...(old.author ? decisions(old, after) : []),
     ...encryption(old, after),
   ].filter(Boolean);
 }
@@ -44,7 +45,7 @@ function bytes(old, now) {
   return [
     ...imported.map((it) => {
       const isNew = now.author && !isIn(old.materials, it);
-      return { type: "ImportKeyMaterial", material: it.id, isNew };
+      return { type: "ImportKeyMaterial", material: it.id, isNew, expires: it.expires };
     }),
     ...lost.map(({ id }) => {
       // Material that has expired keeps its date, and material that was deleted does not.
@@ -63,7 +64,9 @@ function usability(old, now) {
   if (isDeleting(old) !== isDeleting(now)) {
     return { type: isDeleting(now) ? "ScheduleKeyDeletion" : "CancelKeyDeletion" };
   }
-  if (old.state === "Creating" && now.state !== "Creating") return { type: "was made" };
+  if (old.state === "Creating" && now.state !== "Creating") {
+    return { type: "was made", state: now.state };
+  }
   // An import enables the key, too.
   const isImport = now.external && bytes(old, now).length > 0;
   if (old.enabled === now.enabled || isImport) return undefined;
@@ -72,8 +75,9 @@ function usability(old, now) {
 
 /** What only the primary region decides. */
 function decisions(old, now) {
-  const joined = Object.keys(now.replicas).filter((it) => !old.replicas[it]);
-  const to = now.handing_over_to;
+  const joined = Object.keys(now.replicas).filter((it) => !old.replicas[it] && it !== old.primary);
+  // All of a hand-over may lie between two looks.
+  const to = now.author ? now.handing_over_to : now.primary;
   const isAsked = now.on_demand_rotations > old.on_demand_rotations;
   const isReady = ({ id, state }) =>
     state === "PENDING_ROTATION" && !old.materials.some((it) => it.id === id && it.state === state);

@@ -3,7 +3,8 @@
 
 import { addCalls, KEPT_MS } from "./calls.js";
 import { changes } from "./changes.js";
-import { insert } from "./time.js";
+import { firstAfter, insert } from "./time.js";
+import { keyName, short } from "./words.js";
 
 /** A cluster of which nothing is known but its regions. */
 export function nothing(regions = []) {
@@ -20,6 +21,8 @@ export function nothing(regions = []) {
     /** What became of keys, each with its time, key and region. */
     changes: [],
     faults: [],
+    /** For each region, the times in which nothing was heard of it. */
+    silences: [],
     /** By region and operation. */
     calls: new Map(),
     refusals: [],
@@ -39,27 +42,38 @@ const LEARN = {
     Object.assign(cluster, nothing(regions), known);
   },
 
-  saw(cluster, { at_ms, region, key }) {
+  saw(cluster, { at_ms, region, key, earlier }) {
     const life = cluster.keys.get(key.key) ?? newLife(key.key);
     cluster.keys.set(key.key, life);
+    const spans = (life.spans[region] ??= []);
+    const last = spans.at(-1);
+    const before = last?.to_ms === Infinity ? last.snapshot : undefined;
+    // Another node of the region tells again what is known.
+    if (earlier && before && JSON.stringify(before) === JSON.stringify(key)) return;
     life.changes += 1;
-    life.changedMs = at_ms;
+    life.changedMs = Math.max(life.changedMs, earlier ? 0 : at_ms);
+    life.learned = cluster.learned;
     for (const { id } of key.materials) {
       if (!life.materials.includes(id)) life.materials.push(id);
     }
-    const spans = (life.spans[region] ??= []);
-    const last = spans.at(-1);
     // What is told about the time before is no change.
-    const isNews = last ? last.to_ms !== at_ms : at_ms !== cluster.fromMs;
-    const before = last?.to_ms === Infinity ? last.snapshot : undefined;
-    if (isNews) note(cluster, { at_ms, region, key: key.key }, changes(before, key));
+    const isNews = before || (!earlier && at_ms !== (last?.to_ms ?? cluster.fromMs));
+    const place = { at_ms, region, key: key.key, atPrimary: (before ?? key).author };
+    if (isNews) note(cluster, place, changes(before, key));
     end(spans, at_ms);
-    spans.push(spanOf(key, at_ms));
+    spans.push(spanOf(key, at_ms, earlier));
   },
 
   gone(cluster, { at_ms, region, key }) {
-    note(cluster, { at_ms, region, key }, [{ type: "gone" }]);
-    end(cluster.keys.get(key)?.spans[region], at_ms);
+    const spans = cluster.keys.get(key)?.spans[region];
+    if (spans?.at(-1).to_ms === Infinity) note(cluster, { at_ms, region, key }, [{ type: "gone" }]);
+    end(spans, at_ms);
+  },
+
+  contact(cluster, { at_ms, region, answers }) {
+    const spans = (cluster.silences[region] ??= []);
+    end(spans, at_ms);
+    if (!answers) spans.push({ from_ms: at_ms, to_ms: Infinity });
   },
 
   /** The region tells what it has now in the events that follow. */
@@ -99,10 +113,22 @@ const LEARN = {
   },
 };
 
-function note(cluster, { at_ms, region, key }, changes) {
-  for (const it of changes) {
-    insert(cluster.changes, { at_ms, region: cluster.regions[region], key, ...it });
+function note({ changes, regions, beganMs }, { region, ...place }, found) {
+  for (const it of found) {
+    const change = { ...place, region: regions[region], ...it };
+    const comesAfter = (other) => other?.at_ms === change.at_ms && turn(other) > turn(change);
+    let at = firstAfter(changes, change.at_ms);
+    while (beganMs !== undefined && comesAfter(changes[at - 1])) at -= 1;
+    changes.splice(at, 0, change);
   }
+}
+
+/** What a running cluster notices in several regions at once has happened in this order. */
+function turn({ type, atPrimary }) {
+  // An alias that moves leaves the one key before it comes to the other.
+  if (type === "DeleteAlias") return -1;
+  if (["can rotate", "RotateKeyOnDemand"].includes(type)) return 2;
+  return atPrimary ? 0 : 1;
 }
 
 function became(outcome) {
@@ -118,9 +144,11 @@ function end(spans, at_ms) {
 }
 
 /** What a key is for a while, in short, and everything that its region says of it. */
-function spanOf(snapshot, from_ms) {
+function spanOf(snapshot, from_ms, isOlder) {
   return {
     from_ms,
+    /** It began at some time before. */
+    isOlder,
     to_ms: Infinity,
     state: snapshot.state,
     primary: snapshot.author && !snapshot.handing_over_to,
@@ -145,6 +173,11 @@ export function keyAt(life, ms) {
   });
 }
 
+/** The regions that do not answer at a moment. */
+export function silentAt({ regions, silences }, ms) {
+  return regions.filter((_, at) => silences[at]?.some((it) => it.from_ms <= ms && it.to_ms > ms));
+}
+
 /** The faults that are active at a moment. */
 export function faultsAt(cluster, ms) {
   return cluster.faults.filter((it) => it.began_ms <= ms && (it.ended_ms ?? Infinity) > ms);
@@ -157,7 +190,17 @@ export function keyAlias(life) {
   return alias?.replace(/^alias\//, "");
 }
 
+/** What to call a key in a sentence. */
+export function nameOf(life) {
+  return keyAlias(life) ?? short(keyName(life.key));
+}
+
 /** The keys that are there or were there: first those that changed last. */
 export function keysByChange({ keys }) {
-  return [...keys.values()].sort((one, other) => other.changedMs - one.changedMs);
+  return [...keys.values()].sort(
+    (one, other) => other.changedMs - one.changedMs || other.learned - one.learned,
+  );
 }
+
+/** The key that somebody has chosen, or else the one that changed last. */
+export const shownKey = (cluster, { key }) => cluster.keys.get(key) ?? keysByChange(cluster)[0];

@@ -6,15 +6,16 @@ import { CALLS, input, numberOf, step } from "./operations.js";
 import { keyName } from "./words.js";
 import { argument, flow, span } from "./writing.js";
 
-/** A refused call as the call it was, or nothing if its refusal does not say enough of it. */
+/** What a refusal does not say of its call is left for the reader to fill in. */
+const UNSAID = { to: "REGION", alias: "alias/NAME", material: "MATERIAL" };
+
+/** A refused call as the call it was. */
 function called(it) {
   if (it.type !== "refused") return it;
-  const call = { ...it, type: it.operation };
-  const isKnown = CALLS[call.type] && call.type !== "ImportKeyMaterial";
-  return isKnown && Object.values(input(call)).every((value) => value !== undefined)
-    ? call
-    : undefined;
+  return { ...UNSAID, ...it, id: idOf(it) ?? "KEY", type: it.operation };
 }
+
+const idOf = ({ key, id }) => (key ? keyName(key) : id);
 
 /**
  * Every text that there is for something, by its name. It may take several calls. `endpoint` is that
@@ -27,12 +28,14 @@ export function copies(cluster, happening, endpoint) {
     "meridian": (it) => (it.fault ? faultCommand : keyCommand(cluster))(it, endpoint),
     "curl": (it) => it.fault && faultRequest(it, endpoint),
     "scenario step": (it) => {
+      const lags = it.fault && profileAfter(it);
+      if (lags) return `profile: ${lags}`;
       const made = step(cluster, it);
       return made && `- ${flow(made)}`;
     },
   };
   return Object.entries(ways).flatMap(([name, way]) => {
-    const texts = calls.map((it) => it && way(it));
+    const texts = calls.map(way);
     return texts.every(Boolean) ? [[name, texts.join("\n")]] : [];
   });
 }
@@ -58,18 +61,21 @@ function aws(endpoint, region, operation, given) {
 }
 
 const bytesOf = (cluster, { key, material }) =>
-  `material-${numberOf(cluster.keys.get(key), material)}.bin`;
+  `${keyName(key ?? "KEY").slice(0, 12)}-M${numberOf(cluster.keys.get(key), material)}.bin`;
 
 function awsCommand(cluster, it, endpoint) {
+  if (it.code && !CALLS[it.type]) {
+    return aws(endpoint, it.region, it.type, it.id === "KEY" ? {} : { KeyId: it.id });
+  }
   const call = CALLS[it.type] ? it : { ...it, type: "DescribeKey" };
   if (call.type === "ImportKeyMaterial") return awsImport(call, bytesOf(cluster, call), endpoint);
-  const isNamed = call.key || call.id || call.type === "CreateKey";
-  return isNamed ? aws(endpoint, call.region, call.type, input(call)) : undefined;
+  return aws(endpoint, call.region, call.type, input(call));
 }
 
 /** The bytes are wrapped between two calls. */
-function awsImport({ region, key, isNew }, bytes, endpoint) {
-  const KeyId = keyName(key);
+function awsImport(it, bytes, endpoint) {
+  const { region, isNew, expires } = it;
+  const KeyId = idOf(it);
   const parameters = aws(endpoint, region, "GetParametersForImport", {
     KeyId,
     WrappingAlgorithm: "RSAES_OAEP_SHA_256",
@@ -80,12 +86,13 @@ function awsImport({ region, key, isNew }, bytes, endpoint) {
   const imported = aws(endpoint, region, "ImportKeyMaterial", {
     KeyId,
     ImportType: isNew ? "NEW_KEY_MATERIAL" : "EXISTING_KEY_MATERIAL",
-    ExpirationModel: "KEY_MATERIAL_DOES_NOT_EXPIRE",
+    ExpirationModel: expires ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE",
+    ValidTo: Boolean(expires) && new Date(expires).toISOString(),
     ImportToken: "fileb://token.bin",
     EncryptedKeyMaterial: "fileb://wrapped.bin",
   });
   return [
-    ...(isNew ? [`openssl rand -out ${bytes} 32`] : []),
+    ...(isNew ? [`test -e ${bytes} || openssl rand -out ${bytes} 32`] : []),
     `set -- $(${parameters})`,
     'echo "$1" | base64 -d > wrapping-key.der; echo "$2" | base64 -d > token.bin',
     `openssl pkeyutl -encrypt -pubin -keyform DER -inkey wrapping-key.der -in ${bytes} ` +
@@ -94,30 +101,52 @@ function awsImport({ region, key, isNew }, bytes, endpoint) {
   ].join("\n");
 }
 
-const keyCommand = (cluster) => (it, endpoint) => {
-  const { type, region, key, external, isMultiRegion, isNew } = it;
-  const id = key && keyName(key);
-  const [account] = key?.split("/") ?? [DEFAULT_ACCOUNT];
-  const by = account === DEFAULT_ACCOUNT ? [] : ["--account", account];
-  const run = (...words) => meridian(endpoint, "key", ...words, ...by);
-  if (it.code) return undefined;
-  if (type === "CreateKey") {
-    const origin = external && ["--origin", "external"];
-    return run("create", "--region", region, isMultiRegion && "--multi-region", ...(origin || []));
-  }
-  if (type === "RotateKeyOnDemand") return run("rotate", id);
-  if (type === "ImportKeyMaterial") {
-    const bytes = isNew ? ["--random", "--save"] : ["--material"];
-    return run("import", id, "--region", region, ...bytes, bytesOf(cluster, it));
-  }
-  return CALLS[type] ? undefined : run("show", id);
+/** The words after `meridian key`. Whatever else has happened to a key, `show` tells how it is. */
+const COMMANDS = {
+  CreateKey: ({ here, isMultiRegion, external }) => [
+    "create",
+    here,
+    isMultiRegion && "--multi-region",
+    external && ["--origin", "external"],
+  ],
+  CreateAlias: ({ id, here, alias }) => ["alias", id, alias, here],
+  DeleteAlias: ({ id, here, alias }) => ["delete-alias", id, alias, here],
+  ReplicateKey: ({ id, to }) => ["replicate", id, "--to", to],
+  UpdatePrimaryRegion: ({ id, to }) => ["move", id, "--to", to],
+  ImportKeyMaterial: ({ id, here, isNew, bytes, expires }) => [
+    "import",
+    id,
+    here,
+    isNew ? ["--random", "--save", bytes] : ["--material", bytes],
+    expires && ["--valid-to", new Date(expires).toISOString()],
+  ],
+  DeleteImportedKeyMaterial: ({ id, here, material }) => ["delete-material", id, material, here],
+  RotateKeyOnDemand: ({ id }) => ["rotate", id],
+  EnableKey: ({ id, here }) => ["enable", id, here],
+  DisableKey: ({ id, here }) => ["disable", id, here],
+  ScheduleKeyDeletion: ({ id, here }) => ["delete", id, here, "--days", 7],
+  CancelKeyDeletion: ({ id, here }) => ["cancel-deletion", id, here],
 };
+
+const keyCommand = (cluster) => (it, endpoint) => {
+  // The command makes symmetric encryption keys only.
+  if (it.spec) return undefined;
+  const given = { ...it, id: idOf(it), here: ["--region", it.region], bytes: bytesOf(cluster, it) };
+  const words = COMMANDS[it.type]?.(given) ?? ["show", given.id];
+  const [account] = it.key?.split("/") ?? [DEFAULT_ACCOUNT];
+  const by = account === DEFAULT_ACCOUNT ? [] : ["--account", account];
+  return meridian(endpoint, "key", ...words.flat(), ...by);
+};
+
+/** The profile that is set when a fault of a profile has begun or ended. */
+const profileAfter = ({ type, fault }) =>
+  profile(fault) && (type === "fault began" ? profile(fault) : "instant");
 
 /** Effects that say nothing but their name have a short command. */
 function faultCommand({ type, fault }, endpoint) {
   const run = (...words) => meridian(endpoint, "chaos", ...words);
-  const lags = profile(fault);
-  if (lags) return run("profile", type === "fault began" ? lags : "instant");
+  const lags = profileAfter({ type, fault });
+  if (lags) return run("profile", lags);
   if (type === "fault ended") return run("heal", fault.id);
   const { link, node, region, ...rest } = fault.fault;
   const [[effect, numbers], ...more] = Object.entries(rest);
@@ -135,9 +164,8 @@ function timed({ fault, began_ms, ended_ms }) {
 }
 
 function faultRequest({ type, fault }, endpoint = DEFAULT_ENDPOINT) {
-  const lags = profile(fault);
-  if (lags)
-    return `curl -X PUT ${endpoint}/chaos/profile/${type === "fault began" ? lags : "instant"}`;
+  const lags = profileAfter({ type, fault });
+  if (lags) return `curl -X PUT ${endpoint}/chaos/profile/${lags}`;
   const url = `${endpoint}/chaos/faults`;
   if (type === "fault ended") return `curl -X DELETE ${url}/${fault.id}`;
   return `curl ${url} -d ${argument(JSON.stringify(timed(fault)))}`;

@@ -3,24 +3,30 @@
 
 /** An element with attributes and children. Children may be lists, and what is not there is left out. */
 export function element(name, attributes = {}, ...children) {
-  const made = document.createElement(name);
-  for (const [key, value] of Object.entries(attributes)) {
-    if (value !== undefined && value !== false) made.setAttribute(key, value === true ? "" : value);
-  }
-  made.append(...children.flat(Infinity).filter((child) => child || child === 0));
-  return made;
+  return filled(document.createElement(name), attributes, children);
 }
 
 const SVG = "http://www.w3.org/2000/svg";
 
 /** The same for a drawing. */
 export function drawn(name, attributes = {}, ...children) {
-  const made = document.createElementNS(SVG, name);
-  for (const [key, value] of Object.entries(attributes)) {
+  return filled(document.createElementNS(SVG, name), attributes, children);
+}
+
+function filled(made, attributes, children) {
+  for (const key in attributes) {
+    const value = attributes[key];
     if (value !== undefined && value !== false) made.setAttribute(key, value === true ? "" : value);
   }
-  made.append(...children.flat(Infinity).filter((child) => child || child === 0));
+  append(made, children);
   return made;
+}
+
+function append(host, children) {
+  for (const child of children) {
+    if (Array.isArray(child)) append(host, child);
+    else if (child || child === 0) host.append(child);
+  }
 }
 
 /** Something to press. */
@@ -34,8 +40,15 @@ export function button(words, press, attributes = {}) {
 export function show(host, ...children) {
   const { activeElement } = document;
   const at = host.contains(activeElement) && activeElement.id;
-  host.replaceChildren(...children.flat(Infinity).filter((child) => child || child === 0));
+  host.replaceChildren();
+  append(host, children);
   if (at) document.getElementById(at)?.focus({ preventScroll: true });
+}
+
+/** The same, unless they look like those that are there: text that somebody has selected stays so. */
+export function update(host, ...children) {
+  const wanted = filled(host.cloneNode(), {}, children);
+  if (!wanted.isEqualNode(host)) show(host, ...wanted.childNodes);
 }
 
 /** The same element with properties for the style sheet, such as `--from`. */
@@ -72,5 +85,14 @@ export function table(headings, rows) {
         rows.map((row) => element("tr", { role: "row" }, cells(row))),
       ),
     ),
+  );
+}
+
+/** A sign that needs no colour. */
+export function mark(good) {
+  return element(
+    "b",
+    { "class": good ? "good" : "bad", "aria-hidden": "true" },
+    good ? "✓ " : "✗ ",
   );
 }

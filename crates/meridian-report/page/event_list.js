@@ -5,7 +5,7 @@ import { copies } from "./copying.js";
 import { copyButtons } from "./copy_button.js";
 import { button, element, show, table } from "./dom.js";
 import { causeOf, differences, happenings, idOf, meanwhile, sentence } from "./happenings.js";
-import { shownTime } from "./timeline.js";
+import { shownTime } from "./shown_time.js";
 import { moment } from "./words.js";
 
 /** How many are shown before a moment and after it. */

@@ -1,17 +1,12 @@
 // Finds a key by its alias, its ID, a state, or by being stuck.
 
-import { keyAlias, keyAt, keysByChange } from "./cluster_state.js";
+import { keyAlias, keyAt, keysByChange, nameOf } from "./cluster_state.js";
 import { button, element } from "./dom.js";
 import { isAgreed, situation } from "./material.js";
-import { keyName, short } from "./words.js";
+import { keyName } from "./words.js";
 
 /** Results that are shown. */
 const SHOWN = 12;
-
-/** What to call a key in a sentence. */
-export function nameOf(life) {
-  return keyAlias(life) ?? short(keyName(life.key));
-}
 
 /** The keys that fit all words, those first that changed last. `stuck` fits keys that wait for something. */
 export function found(cluster, text, ms) {

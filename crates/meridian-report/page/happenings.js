@@ -158,6 +158,9 @@ const REFUSING = {
   Updating: /updating/i,
 };
 
+/** A refusal has its exact time, but a running cluster notices a change up to so much later. */
+const NOTICED_MS = 150;
+
 /** Why a call was refused: a fault that refuses calls, or the change that its key is in. */
 export function causeOf(cluster, refusal) {
   const { at_ms, region, operation, code, cause } = refusal;
@@ -167,21 +170,39 @@ export function causeOf(cluster, refusal) {
     (calls.operation ?? operation) === operation;
   const fault = faultsAt(cluster, at_ms).find(refuses);
   if (fault) return { at_ms: fault.began_ms, type: "fault began", fault };
-  const isHere = (it) => it.region === region && it.at_ms <= at_ms;
+  const place = cluster.regions.indexOf(region);
+  const isHere = (it) => it.region === region && it.at_ms <= at_ms + NOTICED_MS;
+  if (code === "NotFoundException") return causeOfAbsence(cluster, refusal);
   if (/not been imported for replicas|is pending rotation/.test(cause)) {
-    return cluster.changes.findLast(
-      (it) => isHere(it) && it.type === "ImportKeyMaterial" && it.isNew,
-    );
+    // AWS's words do not always name the key.
+    const waits = ({ key, material }) =>
+      cluster.keys.get(key).spans[place].some((span) => {
+        const state = span.snapshot.materials.find((it) => it.id === material)?.state;
+        return span.to_ms > at_ms && state?.startsWith("PENDING");
+      });
+    const isImport = (it) => isHere(it) && it.isNew && it.key === (refusal.key ?? it.key);
+    return cluster.changes.findLast((it) => isImport(it) && waits(it));
   }
   const state = Object.keys(REFUSING).find((it) => REFUSING[it].test(cause));
   if (!state) return undefined;
-  const place = cluster.regions.indexOf(region);
   const lives = refusal.key ? [cluster.keys.get(refusal.key)] : [...cluster.keys.values()];
-  const life = lives.find((it) => it && keyAt(it, at_ms)[place]?.state === state);
+  const isThen = (it) => it.state === state && it.from_ms <= at_ms + NOTICED_MS && it.to_ms > at_ms;
+  const life = lives.find((it) => it?.spans[place]?.some(isThen));
   if (!life) return undefined;
-  const before = life.spans[place].findLast((it) => it.from_ms <= at_ms && it.state !== state);
+  const spans = life.spans[place];
+  const before = spans.slice(0, spans.findIndex(isThen)).findLast((it) => it.state !== state);
   const isFirst = (it) => it.key === life.key && isHere(it) && it.at_ms >= (before?.to_ms ?? 0);
   return cluster.changes.find(isFirst);
+}
+
+/** What a region does not find was deleted there, or is still on its way. */
+function causeOfAbsence({ changes }, { at_ms, region, key, id }) {
+  const explains = (it) =>
+    it.type === "ReplicateKey"
+      ? it.key === key && it.to === region
+      : it.region === region &&
+        ((it.type === "gone" && it.key === key) || (it.type === "DeleteAlias" && it.alias === id));
+  return changes.findLast((it) => it.at_ms <= at_ms + NOTICED_MS && explains(it));
 }
 
 /** The faults that were there when something happened, and may have to do with it. */

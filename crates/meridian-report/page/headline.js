@@ -1,8 +1,7 @@
 // The answer first: did it go well, what failed, and how to run it again.
 
 import { copyButton } from "./copy_button.js";
-import { element } from "./dom.js";
-import { mark } from "./promises.js";
+import { element, mark } from "./dom.js";
 import { count } from "./words.js";
 
 /** The verdict on a run in one sentence. */

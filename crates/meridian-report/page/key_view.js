@@ -1,24 +1,31 @@
 // One key as each of its regions has it at a moment, and what is going on between them.
 
-import { keyAlias, keyAt } from "./cluster_state.js";
+import { keyAlias, keyAt, nameOf, silentAt } from "./cluster_state.js";
 import { button, element, table } from "./dom.js";
-import { nameOf } from "./find.js";
 import { isAgreed, matrix, situation } from "./material.js";
-import { keyName, short } from "./words.js";
+import { keyName, list, short } from "./words.js";
 
 const CELLS = {
   has: ["has it", "good"],
   missing: ["missing", "bad"],
-  unheard: ["not heard of it", "bad"],
+  unheard: ["missing", "bad"],
   none: ["no key", "soft"],
 };
 
+/** The map, and beside it all about one key. */
+export const beside = (map, key) =>
+  element("div", { class: "now" }, element("section", { class: "map" }, map), key);
+
 /** The heading, which chooses another key, the table of its materials, and sentences. */
 export function keyView(cluster, life, ms, find) {
+  if (!life) return element("p", { class: "soft" }, "There are no keys yet.");
   const spans = cluster.regions.map((_, place) => keyAt(life, ms)[place]);
   const isOneState = new Set(spans.filter(Boolean).map((it) => it.state)).size === 1;
   const agreed = isOneState && isAgreed(cluster.regions, spans);
-  const told = situation(cluster.regions, life, spans);
+  const silent = silentAt(cluster, ms);
+  const told = silent.length
+    ? [`Of ${list(silent)}, this is only what was heard last, if anything.`]
+    : situation(cluster.regions, life, spans);
   return [
     element(
       "h2",
@@ -57,6 +64,7 @@ function materials(life, spans) {
     ],
     ...row.cells.map((it, place) => [
       element("span", { class: CELLS[it][1] }, CELLS[it][0]),
+      it === "unheard" && element("small", { class: "soft" }, "not heard of it"),
       row.notes[place].map((note) => element("small", { class: "soft" }, note)),
     ]),
   ]);

@@ -8,6 +8,11 @@ export const LEGEND =
   "M1 is the first key material of a key. A line on top marks the primary region. " +
   "A hatched key cannot be used.";
 
+/** Bars in a row, at most. */
+const BARS_MAX = 800;
+/** A bar with a smaller share of the axis has no room for words. */
+const WORDS_MIN = 0.03;
+
 /** The words on a span, the most important ones first. What is usual is not said. */
 export function spanLabels(key, span) {
   const materials = [span.current, span.rotating_to].filter(Boolean);
@@ -54,18 +59,24 @@ export function lifeRows(cluster, key, axis) {
 
 function row(key, region, spans, axis) {
   const shown = spans.filter((span) => axis.shows(span));
-  const bars = shown.map((span) => {
+  const place = (ms) => Math.floor(axis.share(ms) * BARS_MAX);
+  // A bar that the next one covers is left out.
+  const seen = shown.filter((it, at) => place(it.from_ms) !== place(shown[at + 1]?.from_ms));
+  const bars = seen.map((span) => {
     const material = span.current ? `m${key.materials.indexOf(span.current) % 6}` : "none";
     const looks = [material, span.primary && "primary", span.state !== "Enabled" && "unusable"];
-    const labels = spanLabels(key, span).map((it) => element("span", {}, it));
     const from = axis.share(span.from_ms);
+    const length = axis.share(span.to_ms) - from;
+    const labels = length > WORDS_MIN && spanLabels(key, span).map((it) => element("span", {}, it));
     const made = element("div", { class: looks.filter(Boolean).join(" ") }, labels);
-    return styled(made, { "--at": from, "--length": axis.share(span.to_ms) - from });
+    return styled(made, { "--at": from, "--length": length });
   });
   return {
     kind: "life",
     label: element("span", { class: "region" }, region),
     drawing: element("div", {}, bars),
-    items: shown.map((span) => ({ ...span, words: () => spanWords(key, region, span) })),
+    get items() {
+      return shown.map((span) => ({ ...span, words: () => spanWords(key, region, span) }));
+    },
   };
 }

@@ -1,10 +1,16 @@
 // What somebody looks at: a key, a moment, a part of the time. It stands in the address of the page,
 // so that it can be shared.
 
-const NUMBERS = ["at", "other", "to", "length"];
+const MOMENTS = ["at", "other", "to"];
+const NUMBERS = [...MOMENTS, "length", "since"];
+
+/** A gesture is over after such a pause. */
+const REST_MS = 300;
 
 /** Reads what an address says, and tells `changed` what is new. */
 export function looking(changed) {
+  let writing;
+  const write = () => history.replaceState(null, "", `#${written(look)}`);
   const look = {
     /** The key, or nothing for the one that changed last. */
     key: undefined,
@@ -15,9 +21,20 @@ export function looking(changed) {
     /** The end and the length of the part of the time that is shown. */
     to: undefined,
     length: undefined,
-    set(news) {
+    /** The time of day from which the moments count. Each start of each node has its own. */
+    since: undefined,
+    countFrom(since) {
+      for (const name of MOMENTS) {
+        if (look[name] !== undefined) look[name] += (look.since ?? since) - since;
+      }
+      look.since = since;
+    },
+    /** `goesOn` while somebody drags: browsers limit how often a page may change its address. */
+    set(news, { goesOn } = {}) {
       Object.assign(look, news);
-      history.replaceState(null, "", `#${written(look)}`);
+      clearTimeout(writing);
+      if (goesOn) writing = setTimeout(write, REST_MS);
+      else write();
       changed(look);
     },
   };
@@ -32,13 +49,14 @@ export function looking(changed) {
 
 export function parsed(text) {
   const fields = new URLSearchParams(text);
-  const number = (name) => (fields.has(name) ? Number(fields.get(name)) : undefined);
+  const number = (name) => (/^-?\d{1,14}$/.test(fields.get(name)) ? +fields.get(name) : undefined);
   const numbers = NUMBERS.map((name) => [name, number(name)]);
   return { key: fields.get("key") ?? undefined, ...Object.fromEntries(numbers) };
 }
 
 export function written(look) {
-  const fields = ["key", ...NUMBERS].filter((name) => look[name] !== undefined);
+  const isSet = (name) => look[name] !== undefined && (name !== "since" || MOMENTS.some(isSet));
+  const fields = ["key", ...NUMBERS].filter(isSet);
   const text = (it) => (typeof it === "number" ? Math.round(it) : it);
   return new URLSearchParams(fields.map((name) => [name, text(look[name])])).toString();
 }

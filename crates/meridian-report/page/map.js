@@ -1,6 +1,6 @@
 // The regions and the links between them, as they are at a moment.
 
-import { drawn, element, show } from "./dom.js";
+import { drawn, element, show, table, update } from "./dom.js";
 import { layout, roomOf } from "./map_layout.js";
 import {
   linkItem,
@@ -14,8 +14,6 @@ import {
 import { scene, sceneWords } from "./scene.js";
 import { count } from "./words.js";
 
-const WIDTH = 360;
-
 /** Links that are put into words below the map, at most. */
 const UNSAID_MAX = 4;
 
@@ -23,20 +21,23 @@ const UNSAID_MAX = 4;
  * An empty map. `draw` shows a cluster at a moment, with `nodes` by region if they are known. What is
  * on it can be pressed if `press` is there: it gets the ID, such as `eu-west-1/2`, and the element.
  */
-export function regionMap({ press } = {}) {
+export function regionMap({ press, hasTable = true } = {}) {
   const layers = ["news", "links", "regions", "nodes"].map((name) => drawn("g", { class: name }));
   const picture = drawn("svg", { role: press ? "group" : "img" }, layers);
   /** What has no room in the picture. */
   const below = element("div", { class: "soft" });
-  const host = element("div", { class: "regions-map" }, picture, below);
+  const inWords = element("div", { class: "unseen" });
+  const host = element("div", { class: "regions-map" }, picture, below, inWords);
   const [keepNews, ...keepers] = layers.map((layer, at) => keeping(layer, at > 0 && press));
   const [keepLinks, keepRegions, keepNodes] = keepers;
-  let width = WIDTH;
+  /** Nothing is drawn before the browser has told it. */
+  let width;
   let shown;
 
   /** `known` may have the `nodes` by region, and the `key` whose state is shown. */
   function draw(cluster, ms, known = {}) {
     shown = [cluster, ms, known];
+    if (!width) return;
     const seen = scene(cluster, ms, known.key);
     const { places, radius, height } = layout(cluster.regions.length, width);
     const at = new Map(cluster.regions.map((name, place) => [name, places[place]]));
@@ -69,6 +70,7 @@ export function regionMap({ press } = {}) {
       regions.flatMap((it) => it.nodes),
       nodeShapes,
     );
+    if (hasTable) update(inWords, table(["On the map", "How it is"], rowsOf(regions, links)));
     show(
       below,
       unsaid(seen, press ? [] : links).map((it) => element("p", {}, it)),
@@ -82,6 +84,15 @@ export function regionMap({ press } = {}) {
     if (shown) draw(...shown);
   }).observe(host);
   return { element: host, picture, draw };
+}
+
+function rowsOf(regions, links) {
+  const said = ({ lines, nodes }) => [
+    ...lines.slice(1).map(([words]) => words),
+    ...nodes.map((it) => it.told),
+  ];
+  const rows = [...regions.map((it) => [it.id, said(it)]), ...links.map((it) => [it.id, it.words])];
+  return rows.map(([id, words]) => [id, words.join("; ") || "nothing to say"]);
 }
 
 /** What there is to say about links that has no room at them. */

@@ -17,9 +17,11 @@ const CIPHERTEXT = { with: () => ({ as: "ciphertext" }), step: "encrypt" };
  */
 export const CALLS = {
   CreateKey: {
-    input: ({ external, isMultiRegion }) => ({
+    input: ({ external, isMultiRegion, spec }) => ({
       Origin: external ? "EXTERNAL" : "AWS_KMS",
       MultiRegion: isMultiRegion ?? false,
+      // The events do not say what it is for.
+      ...(spec && { KeySpec: spec, KeyUsage: "USAGE" }),
     }),
     step: "create",
     with: ({ external, isMultiRegion }) => ({
@@ -32,7 +34,11 @@ export const CALLS = {
     step: "create_alias",
     with: ({ alias }) => ({ alias }),
   },
-  DeleteAlias: { input: ({ alias }) => ({ AliasName: alias }) },
+  DeleteAlias: {
+    input: ({ alias }) => ({ AliasName: alias }),
+    step: "delete_alias",
+    with: ({ alias }) => ({ key: undefined, alias }),
+  },
   ReplicateKey: {
     input: ({ id, to }) => ({ KeyId: id, ReplicaRegion: to }),
     step: "replicate",
@@ -62,7 +68,11 @@ export const CALLS = {
   CancelKeyDeletion: { step: "cancel" },
   DescribeKey: { step: "describe" },
   Encrypt: { input: ({ id }) => ({ KeyId: id, Plaintext: "aGVsbG8=" }), ...CIPHERTEXT },
-  Decrypt: { input: ({ id }) => ({ KeyId: id, CiphertextBlob: "fileb://ciphertext.bin" }) },
+  Decrypt: {
+    input: ({ id }) => ({ KeyId: id, CiphertextBlob: "fileb://ciphertext.bin" }),
+    step: "decrypt",
+    with: () => ({ ciphertext: "ciphertext" }),
+  },
   GenerateDataKey: { input: ({ id }) => ({ KeyId: id, KeySpec: "AES_256" }), ...CIPHERTEXT },
 };
 
@@ -76,6 +86,9 @@ const SIGNS = {
   "expired": ({ number }) => ({ material: number, imported: false }),
   "gone": () => ({ absent: true }),
 };
+
+/** A step that waits for what regions do by themselves. */
+export const expecting = (holds) => ({ holds, within: "60s" });
 
 /** What AWS gets for a call such as `{ type: "ReplicateKey", region, key, to }`. */
 export function input(call) {
@@ -95,7 +108,7 @@ export function numberOf(life, material) {
 
 /**
  * A call, a change or a fault as a step, if a scenario has words for it. A call that `waits` needs to
- * hear of its material first.
+ * hear of its material first. What came about by itself is a step that looks at the key.
  */
 export function step(cluster, it, nameOf = label) {
   const { type, region, fault } = it;
@@ -107,12 +120,14 @@ export function step(cluster, it, nameOf = label) {
     return { for: lasted ?? STILL_ACTIVE_FOR, fault: fault.fault };
   }
   const life = cluster.keys.get(it.key);
-  const key = life ? nameOf(life) : (it.id ?? (type === "CreateKey" ? "new-key" : undefined));
-  if (!key) return undefined;
+  const key = life ? nameOf(life) : type === "CreateKey" ? "new-key" : (it.id ?? keyName(it.key));
   const known = { ...it, number: numberOf(life, it.material) };
-  if (SIGNS[type]) return { holds: { key, in: [region], ...SIGNS[type](known) } };
+  // A scenario has numbers only for material that it imports.
+  const isGenerated = life?.spans.some((spans) => spans[0].snapshot.external === false);
+  if (SIGNS[type] && !(it.material && isGenerated))
+    return expecting({ key, in: [region], ...SIGNS[type](known) });
   const call = CALLS[type];
-  if (!call?.step) return undefined;
+  if (!call) return it.code ? undefined : { show: key };
   const state = type === "RotateKeyOnDemand" ? "PENDING_ROTATION" : undefined;
   const when = { key, in: [region], material: known.number, material_state: state };
   return {

@@ -3,6 +3,7 @@
 
 import { moved, nearest } from "./cursor.js";
 import { element, show, styled, table } from "./dom.js";
+import { gestures } from "./gestures.js";
 import { ticks } from "./time.js";
 
 /** How far from an item the pointer may be, as a share of the axis. */
@@ -13,26 +14,27 @@ const WORDS_UNTIL = 0.95;
 
 /**
  * An empty picture. `draw` shows rows: each has a `label`, a `drawing`, perhaps something at the
- * `end`, and `items`, which are spans with `words()`: a heading and lines. `marks` are moments that
- * matter.
+ * `end`, and `items`, which are spans with `words()`: a heading and lines. `mark` shows moments that
+ * matter. `moves` has `choose`, `zoom` and `pan`.
  */
-export function picture(name, { choose, zoom } = {}) {
+export function picture(name, moves) {
   const drawn = element("div", {
     "class": "picture",
     "role": "application",
     "aria-roledescription": "picture",
     "tabindex": "0",
-    "aria-label": `${name}. The arrow keys read it${choose ? ", and Enter goes to that moment" : ""}.`,
+    "aria-label": `${name}. The arrow keys read it, and Enter goes to that moment.`,
   });
   const note = element("div", { class: "note", role: "status", hidden: true });
+  const marked = element("div");
   const shown = { axis: undefined, rows: [], plots: [] };
-  follow(drawn, note, shown, { choose, zoom });
+  follow(drawn, note, shown, moves);
 
-  function draw(axis, rows, { marks = [], end = "" } = {}) {
+  function draw(axis, rows, end) {
     const plots = rows.map((row) => element("div", { class: "plot" }, row.drawing));
     Object.assign(shown, { axis, rows, plots });
     drawn.replaceChildren(
-      element("div", { class: "lines" }, lines(axis, marks)),
+      element("div", { class: "lines" }, lines(axis), marked),
       element("div", { class: "ends" }, end),
       ...rows.map((row, number) =>
         element(
@@ -46,7 +48,14 @@ export function picture(name, { choose, zoom } = {}) {
     );
   }
 
-  return { element: element("div", { class: "stage" }, drawn, note), draw, asTable: tableOf(shown) };
+  function mark(marks) {
+    const { axis } = shown;
+    const within = marks.filter(({ ms }) => ms >= axis.fromMs && ms <= axis.toMs);
+    show(marked, ...within.map((it) => line(axis, `mark ${it.kind ?? ""}`, it)));
+  }
+
+  const stage = element("div", { class: "stage" }, drawn, note);
+  return { element: stage, draw, mark, asTable: tableOf(shown) };
 }
 
 /** What is shown when somebody opens this, as a table. It stands still while it is read. */
@@ -64,26 +73,20 @@ function tableOf(shown) {
   return made;
 }
 
-function lines(axis, marks) {
-  const at = (ms) => ({ "--at": axis.share(ms) });
-  const line = (kind, { ms, words }) =>
-    styled(element("i", { class: kind }, element("span", {}, words)), at(ms));
-  return [
-    ticks(axis).map(({ ms, words }) =>
-      line("tick", { ms, words: axis.share(ms) < WORDS_UNTIL ? words : "" }),
-    ),
-    element("i", { class: "band" }),
-    marks
-      .filter(({ ms }) => ms >= axis.fromMs && ms <= axis.toMs)
-      .map((it) => line(`mark ${it.kind ?? ""}`, it)),
-  ];
+const line = (axis, kind, { ms, words }) =>
+  styled(element("i", { class: kind }, element("span", {}, words)), { "--at": axis.share(ms) });
+
+function lines(axis) {
+  const tick = ({ ms, words }) =>
+    line(axis, "tick", { ms, words: axis.share(ms) < WORDS_UNTIL ? words : "" });
+  return [ticks(axis).map(tick), element("i", { class: "band" })];
 }
 
 /**
  * Has the note say what the pointer or the keys are at. All pictures of the page have the same axis,
  * and show the same time.
  */
-function follow(drawn, note, shown, { choose, zoom }) {
+function follow(drawn, note, shown, moves) {
   let cursor;
   const itemAt = (to) => shown.rows[to?.row]?.items[to.item];
   const look = (to) => {
@@ -121,7 +124,7 @@ function follow(drawn, note, shown, { choose, zoom }) {
     const item = nearest(rows[row].items, axis.moment(at), reachMs);
     look(item < 0 ? undefined : { row, item });
   };
-  drawn.addEventListener("pointermove", point);
+  drawn.addEventListener("pointermove", (event) => event.pointerType === "touch" || point(event));
   drawn.addEventListener("pointerdown", point);
   // A finger leaves at once, and wants to read.
   drawn.addEventListener("pointerleave", (event) => event.pointerType === "touch" || look());
@@ -131,16 +134,14 @@ function follow(drawn, note, shown, { choose, zoom }) {
     () => drawn.matches(":focus-visible") && look(moved(items(), undefined, "Home")),
   );
   drawn.addEventListener("blur", () => look());
-  drawn.addEventListener("click", (event) => {
-    const at = share(event);
-    if (isWithin(at)) choose?.(shown.axis.moment(Math.min(1, Math.max(0, at))), event.shiftKey);
-  });
+  const momentAt = (event) => shown.axis.moment(Math.min(1, Math.max(0, share(event))));
+  gestures(drawn, { momentAt, isOnAxis: (event) => isWithin(share(event)) }, moves);
   drawn.addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const item = itemAt(cursor);
-    if (event.key === "Enter" && item) choose?.(item.from_ms, event.shiftKey);
+    if (event.key === "Enter" && item) moves.choose(item.from_ms, event.shiftKey);
     const by = { "+": 0.5, "=": 0.5, "-": 2 }[event.key];
-    if (by) zoom?.(by, item?.from_ms);
+    if (by) moves.zoom(by, item?.from_ms);
     const to = moved(items(), cursor, event.key);
     if (to || by) event.preventDefault();
     if (to || event.key === "Escape") look(to);

@@ -1,6 +1,6 @@
 // What Meridian promises of itself, and whether it kept it.
 
-import { button, element, folded, table } from "./dom.js";
+import { button, element, folded, mark, table } from "./dom.js";
 import { count, moment } from "./words.js";
 
 /** Each promise in a sentence, by the name that the judge gives to it. */
@@ -53,15 +53,6 @@ export function promisesSection({ promises, violation }, go) {
     line,
     () => [violation && causes(violation, go), list(all)].filter(Boolean),
     Boolean(violation),
-  );
-}
-
-/** A sign that needs no colour. */
-export function mark(good) {
-  return element(
-    "b",
-    { "class": good ? "good" : "bad", "aria-hidden": "true" },
-    good ? "✓ " : "✗ ",
   );
 }
 

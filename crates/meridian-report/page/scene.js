@@ -48,7 +48,7 @@ function keyIn(life, span, ms) {
   return {
     key: [usual.join(" · "), ...states],
     material: life.materials.indexOf(span.current),
-    changed: ms - span.from_ms < NEW_MS ? span.from_ms : undefined,
+    changed: !span.isOlder && ms - span.from_ms < NEW_MS ? span.from_ms : undefined,
   };
 }
 

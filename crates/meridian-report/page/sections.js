@@ -8,7 +8,7 @@ import { effectWords, placeWords } from "./effects.js";
 import { eventList } from "./event_list.js";
 import { finder } from "./find.js";
 import { headline } from "./headline.js";
-import { keyView } from "./key_view.js";
+import { beside, keyView } from "./key_view.js";
 import { looking } from "./look.js";
 import { regionMap } from "./map.js";
 import { promisesSection } from "./promises.js";
@@ -31,7 +31,7 @@ export function sections(report) {
   const draw = () => {
     const key = chosenKey(cluster, look, violation);
     const marks = violation ? [{ ms: violation.at_ms, words: "broken here" }] : [];
-    time.draw(cluster, key, marks);
+    Array.from(time.drawing(cluster, key, marks));
     events.draw(cluster);
     const ms = look.at ?? cluster.toMs;
     const at = look.at === undefined ? "At the end of the run" : `At ${moment(Math.round(ms))}`;
@@ -59,7 +59,7 @@ export function sections(report) {
       violation && element("section", { class: "rest" }, promises),
       happened && element("section", { class: "story" }, prose(`## ${happened}`)),
       element("section", {}, element("h2", {}, title(report)), time.element, events.element),
-      element("div", { class: "now" }, element("section", { class: "map" }, map.element), keys),
+      beside(map.element, keys),
       story.map((it) => element("section", { class: "story" }, prose(`## ${it}`))),
       report.application && advice(report.application),
       element(

@@ -19,7 +19,7 @@ export function shortcuts(actions, leave) {
   dialog.addEventListener("click", () => dialog.close());
   addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || isWriting(event.target)) return;
-    if (document.querySelector("dialog[open]")) return;
+    if (!dialog.isConnected || document.querySelector("dialog[open]")) return;
     const { run } = (!event.defaultPrevented && actions[event.key]) || {};
     if (!run && event.key !== "?" && event.key !== "Escape") return;
     if (event.key === "Escape") return leave();

@@ -41,18 +41,20 @@ export function ticks(axis) {
   return found;
 }
 
-/** In a list that is in order of this field, the place of the first item after a moment. */
-export function firstAfter(list, ms, field = "at_ms") {
-  let [from, to] = [0, list.length];
+/** In a list that is in order of time, the place of the first item after a moment. */
+export function firstAfter(list, ms) {
+  let from = 0;
+  let to = list.length;
+  if (to === 0 || list[to - 1].at_ms <= ms) return to;
   while (from < to) {
     const middle = (from + to) >> 1;
-    if (list[middle][field] > ms) to = middle;
+    if (list[middle].at_ms > ms) to = middle;
     else from = middle + 1;
   }
   return from;
 }
 
 /** Adds an item to such a list. Each process of a cluster tells its own past, one after the other. */
-export function insert(list, item, field = "at_ms") {
-  list.splice(firstAfter(list, item[field], field), 0, item);
+export function insert(list, item) {
+  list.splice(firstAfter(list, item.at_ms), 0, item);
 }

@@ -1,69 +1,75 @@
 // Everything over time: faults, calls, and the life of the chosen key. A click goes to a moment.
 
-import { callRows } from "./calls.js";
-import { button, element } from "./dom.js";
+import { callRows } from "./call_rows.js";
+import { button, element, update } from "./dom.js";
 import { faultRows } from "./faults.js";
 import { LEGEND, lifeRows } from "./keys.js";
+import { lanesOf } from "./lanes.js";
 import { picture } from "./picture.js";
+import { panned, shownTime, zoomed } from "./shown_time.js";
 import { axis } from "./time.js";
 import { duration, moment } from "./words.js";
 
-/** The shortest part of the time that can be shown. */
-const LENGTH_MIN_MS = 100;
-
-/** A timeline. `draw(cluster, life)` shows it. */
+/** A timeline. `drawing(cluster, life)` is a generator that shows it part by part. */
 export function timeline(look, { isLive }) {
   let cluster;
   let key;
-  const zoom = (by, around) => {
-    const { fromMs, toMs } = shownTime(cluster, look);
-    const length = Math.max(LENGTH_MIN_MS, (toMs - fromMs) * by);
-    const whole = cluster.toMs - cluster.fromMs;
-    const middle =
-      around ?? look.at ?? (look.to === undefined && isLive ? toMs : (fromMs + toMs) / 2);
-    const end = Math.min(cluster.toMs, toMs - (toMs - middle) * (1 - by));
-    const follows = isLive && look.to === undefined && look.at === undefined;
-    if (length >= whole && !isLive) look.set({ to: undefined, length: undefined });
-    else look.set({ length: Math.min(length, whole), to: follows ? undefined : end });
+  /** What the rows show: they stay while only the moment moves. */
+  let shown;
+  // While somebody looks at a moment, time does not carry it out of the picture.
+  const go = ({ length, to }, how) =>
+    look.set({ length, to: to ?? (isLive && look.at !== undefined ? cluster.toMs : to) }, how);
+  const zoom = (by, around, how) => {
+    const newest = isLive && look.to === undefined ? cluster.toMs : undefined;
+    go(zoomed(cluster, look, by, around ?? look.at ?? newest), how);
   };
-  const choose = (ms, compares) => {
-    const { toMs } = shownTime(cluster, look);
-    if (compares && look.at !== undefined) look.set({ other: ms });
-    else look.set({ key, at: ms, other: undefined, to: look.to ?? (isLive ? toMs : undefined) });
+  const pan = (share, how) => go(panned(cluster, look, share), how);
+  const choose = (ms, compares, how) => {
+    const to = look.to ?? (isLive ? cluster.toMs : undefined);
+    const isSecond = compares && look.at !== undefined;
+    look.set(isSecond ? { other: ms } : { key, at: ms, other: undefined, to }, how);
   };
-  const drawn = picture("Faults, calls and the life of a key over time", { choose, zoom });
+  const drawn = picture("Faults, calls and the life of a key over time", { choose, zoom, pan });
   const legend = element("p", { class: "legend" });
-  const tools = element(
-    "div",
-    { class: "tools" },
-    button("−", () => zoom(2), { "aria-label": "Show more time", "title": "Show more time (−)" }),
-    button("+", () => zoom(0.5), { "aria-label": "Show less time", "title": "Show less time (+)" }),
+  const tool = (sign, words, run) => ({ sign, words, run: () => cluster && run() });
+  const shortcuts = {
+    ",": tool("‹", "show earlier time", () => pan(-0.5)),
+    "-": tool("−", "show more time", () => zoom(2)),
+    "+": tool("+", "show less time", () => zoom(0.5)),
+    ".": tool("›", "show later time", () => pan(0.5)),
+  };
+  const buttons = Object.entries(shortcuts).map(([key, { sign, words, run }]) =>
+    button(sign, run, { "aria-label": words, "title": `${words} (${key})` }),
   );
+  const tools = element("div", { class: "tools" }, buttons);
+
+  function* drawingRows(time, life) {
+    yield "lanes";
+    const lanes = lanesOf(cluster, time);
+    yield "calls";
+    const calls = callRows(lanes, time, cluster.refusals);
+    yield "life";
+    const lives = life ? lifeRows(cluster, life, time) : [];
+    yield "picture";
+    const rows = [...faultRows(cluster, time), ...calls, ...lives];
+    drawn.draw(time, rows, calls.length ? "answered" : "");
+    update(legend, calls.length > 0 && samples(), lives.length > 0 && LEGEND);
+  }
+
   return {
     element: element("div", { class: "timeline" }, tools, drawn.element, legend, drawn.asTable),
-    shortcuts: {
-      "+": { words: "show less time", run: () => zoom(0.5) },
-      "-": { words: "show more time", run: () => zoom(2) },
-    },
-    draw(known, life, marks = []) {
+    shortcuts,
+    *drawing(known, life, marks = []) {
+      if (known !== cluster) shown = undefined;
       cluster = known;
       key = life?.key;
-      const time = axis(...Object.values(shownTime(cluster, look)));
-      const calls = callRows(cluster, time);
-      const lives = life ? lifeRows(cluster, life, time) : [];
-      drawn.draw(time, [...faultRows(cluster, time), ...calls, ...lives], {
-        marks: [...marks, ...chosen(look)],
-        end: calls.length ? "answered" : "",
-      });
-      legend.replaceChildren(...(calls.length ? samples() : []), ...(lives.length ? [LEGEND] : []));
+      const { fromMs, toMs } = shownTime(cluster, look);
+      const looks = [fromMs, toMs, key, cluster.learned].join();
+      if (looks !== shown) yield* drawingRows(axis(fromMs, toMs), life);
+      shown = looks;
+      drawn.mark([...marks, ...chosen(look)]);
     },
   };
-}
-
-/** The part of the time that is shown. */
-export function shownTime(cluster, { to, length }) {
-  const toMs = to ?? cluster.toMs;
-  return { fromMs: Math.max(cluster.fromMs, toMs - (length ?? Infinity)), toMs };
 }
 
 function chosen({ at, other }) {

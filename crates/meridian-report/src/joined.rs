@@ -5,23 +5,18 @@ use std::collections::BTreeSet;
 
 use crate::page::page_file;
 
-/// Has Chromium compile everything while it loads, beside the thread that then runs it.
-const COMPILE_AT_ONCE: &str = "//# allFunctionsCalledOnLoad";
-
 /// A module with everything that it imports, as one module.
 ///
 /// Each part runs once, after those that it needs, and leaves what it exports in `modules`. The
 /// parts import by name only, and export only what they declare.
 pub fn joined(name: &str) -> String {
-    let mut script = format!("{COMPILE_AT_ONCE}\nconst modules = {{}};\n");
-    add(name, &mut script, &mut BTreeSet::new());
-    script
+    let mut script = "const modules = {};\n".to_owned();
+    let exports = add(name, &mut script, &mut BTreeSet::new());
+    script + &format!("export const {{ {exports} }} = modules[\"{name}\"];\n")
 }
 
-fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
-    if !added.insert(name.to_owned()) {
-        return;
-    }
+/// Gives the names that the module exports.
+fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) -> String {
     let source = page_file(name).unwrap_or_else(|| panic!("{name} is not among the files"));
     let mut exports = Vec::new();
     let mut part = "\n".to_owned();
@@ -31,7 +26,9 @@ fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
             part += declaration;
         } else if let Some((names, path)) = import(line) {
             let module = beside(name, path);
-            add(&module, script, added);
+            if added.insert(module.clone()) {
+                add(&module, script, added);
+            }
             part += &format!("{names}}} = modules[\"{module}\"];");
         } else {
             part += line;
@@ -41,6 +38,7 @@ fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
     let part = part.replace("\nimport {", "\nconst {");
     let exports = exports.join(", ");
     *script += &format!("modules[\"{name}\"] = (() => {{{part}return {{ {exports} }};\n}})();\n");
+    exports
 }
 
 /// The end of an import, which may have begun some lines before: its last names, and from where.

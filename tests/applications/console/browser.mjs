@@ -1,8 +1,9 @@
 // A browser that looks at the console.
 
-import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
-import { after } from "node:test";
+import { after, afterEach } from "node:test";
+
+import { executablePath } from "./chromium.mjs";
 
 const require = createRequire(import.meta.url);
 const { chromium } = require("playwright-core");
@@ -15,13 +16,12 @@ export const NAME = "kms.example.com";
 /** Checks a page by the rules of axe. */
 const AXE = require.resolve("axe-core/axe.min.js");
 
-const executablePath = ["chromium", "google-chrome"]
-  .map((name) => spawnSync("which", [name], { encoding: "utf8" }).stdout.trim())
-  .find(Boolean);
 // It runs as whoever runs the tests, in a container often as root, and sees only our pages.
 const args = ["--no-sandbox", `--host-resolver-rules=MAP ${NAME} 127.0.0.1`];
 const browser = await chromium.launch({ executablePath, args });
 after(() => browser.close());
+// A page that stays open goes on drawing.
+afterEach(() => Promise.all(browser.contexts().map((it) => it.close())));
 
 /** Opens a page, which may not complain. */
 export async function open(url = `${endpoint}/`, options = {}) {
@@ -35,6 +35,8 @@ export async function open(url = `${endpoint}/`, options = {}) {
     if (it.type() === "error" && !it.text().includes("status of")) complaints.push(it.text());
   });
   await page.goto(url);
+  // Nothing can be pressed in the first picture.
+  if (url !== "about:blank") await page.locator("main:not([aria-busy])").waitFor();
   return Object.assign(page, { complaints });
 }
 

@@ -2,17 +2,25 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 
-import { barriers, middle, open } from "./browser.mjs";
+import { barriers, endpoint, middle, open } from "./browser.mjs";
 import { AP, EU, US, client, kms } from "./client.mjs";
 
-/** A key in two regions that has an alias. */
+const POLL_MS = 20;
+
+/** A key in two regions that has an alias, and is the one that changed last. */
 async function sharedKey(alias) {
   const us = client(US);
   const { KeyMetadata } = await us.send(new kms.CreateKeyCommand({ MultiRegion: true }));
   const KeyId = KeyMetadata.KeyId;
   await us.send(new kms.CreateAliasCommand({ AliasName: `alias/${alias}`, TargetKeyId: KeyId }));
   await us.send(new kms.ReplicateKeyCommand({ KeyId, ReplicaRegion: EU }));
+  // What the cluster notices at once has no order.
+  const settled = new RegExp(`${KeyId}.*"reported":{"${EU}":\\["`);
+  const signal = AbortSignal.timeout(20_000);
+  const present = async () => (await fetch(`${endpoint}/events/now`, { signal })).text();
+  while (!settled.test(await present())) await sleep(POLL_MS);
   return KeyId;
 }
 
@@ -30,7 +38,10 @@ test("a change of an application is seen at once, and an earlier moment as it wa
   await replicated.getByRole("button").first().click();
   await page.getByRole("button", { name: "Back to now" }).waitFor();
   await table(page, /Enabled, primary\s*Enabled/);
-  assert.match(page.url(), /at=\d+/);
+  // Another node, which began a minute later, would write the same moment so.
+  const shifted = (url, name, by) => url.replace(new RegExp(`(?<=${name}=)\\d+`), (it) => +it + by);
+  const shared = await open(shifted(shifted(page.url(), "since", 60_000), "at", -60_000));
+  await table(shared, /Enabled, primary\s*Enabled/);
   await page.keyboard.press("Escape");
   await table(page, "Disabled");
   assert.doesNotMatch(page.url(), /at=\d+/);
@@ -56,33 +67,44 @@ test("a refused call leads to the change that caused it, which can be copied", a
 
 const says = (page, text) => page.locator(".key .why", { hasText: text }).waitFor();
 
-test("a link is pulled apart, a rotation waits for the region behind it, and goes on once it heals", async () => {
+test("a link is pulled apart, a rotation waits for the region behind it, and goes on once it heals", () =>
+  rotateAcrossCut("torn", async (page, x, y) => {
+    await page.mouse.move(x, y);
+    await page.mouse.down();
+    await page.mouse.move(x - 60, y + 60, { steps: 8 });
+    await page.mouse.up();
+  }));
+
+test("the same with a link that is cut by a click", () =>
+  rotateAcrossCut("clicked", async (page, x, y) => {
+    await page.mouse.click(x, y);
+    await page.getByRole("menuitem").first().click();
+  }));
+
+async function rotateAcrossCut(name, cut) {
   const page = await open();
   await page.getByText("New key").click();
-  await page.getByLabel("Name").fill("torn");
+  await page.getByLabel("Name").fill(name);
   await page.getByRole("button", { name: "Create" }).click();
-  await page.getByRole("heading", { name: /^torn/ }).waitFor();
+  await page.getByRole("heading", { name, level: 2 }).waitFor();
   await table(page, /M1.*encrypts(has it){3}/);
 
   const link = page.getByRole("button", { name: `${US} – ${AP}` });
-  const [x, y] = await middle(link);
-  await page.mouse.move(x, y);
-  await page.mouse.down();
-  await page.mouse.move(x - 60, y + 60, { steps: 8 });
-  await page.mouse.up();
+  await cut(page, ...(await middle(link)));
   await page.locator(".active li", { hasText: "cut" }).waitFor();
 
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
-  await table(page, /M2.*waits for every region(has it){2}not heard of it/);
+  await table(page, /M2.*waits for every region(has it){2}missingnot heard of it/);
   await says(page, `until ${AP} has imported M2`);
+  await page.getByRole("row", { name: `${US} – ${AP} cut; 1 key waits` }).waitFor();
   await page.getByRole("button", { name: "End all" }).click();
   await table(page, /M2.*ready for the rotation(has it){3}/);
   await page.getByRole("button", { name: "Rotate to M2" }).click();
   await table(page, /M2.*encrypts(has it){3}/);
   assert.deepEqual(page.complaints, []);
-});
+}
 
-test("a region that lacks new material is missing it, and a link is cut by a click", async () => {
+test("a region has imported what it was missing, and the primary hears of it once the link heals", async () => {
   const page = await open();
   await page.getByText("New key").click();
   await page.getByLabel("Name").fill("half");
@@ -127,6 +149,65 @@ test("the timeline compares two moments, zooms, and is a table, too", async () =
   assert.ok(length() <= before / 2);
   assert.deepEqual(page.complaints, []);
 });
+
+test("the page follows a moment that is dragged, and a wheel zooms and moves aside", async () => {
+  const KeyId = await sharedKey("dragged");
+  await client(EU).send(new kms.DisableKeyCommand({ KeyId }));
+  const page = await open(undefined, { viewport: { width: 1280, height: 1400 } });
+  await page.getByRole("row", { name: "disabled dragged" }).waitFor();
+  const { x, y, width } = await page.getByRole("application").evaluate((it) => {
+    return it.querySelector(".lines").getBoundingClientRect().toJSON();
+  });
+  await page.mouse.move(x + width / 2, y + 30);
+  await page.mouse.down();
+  await page.mouse.move(x, y, { steps: 4 });
+  await says(page, "No region has the key at this moment");
+  await page.mouse.move(x + width + 9, y, { steps: 4 });
+  await table(page, "Disabled");
+  await page.mouse.up();
+
+  const field = (name) => Number(new RegExp(`${name}=(\\d+)`).exec(page.url())[1]);
+  async function lessens(name, key) {
+    const before = field(name);
+    await page.getByRole("application").hover();
+    await page.keyboard.down(key);
+    await page.mouse.wheel(0, -100);
+    await page.keyboard.up(key);
+    await page.waitForURL(() => field(name) < before);
+  }
+  await page.waitForURL(/at=/);
+  await lessens("length", "Control");
+  await lessens("to", "Shift");
+  assert.deepEqual(page.complaints, []);
+});
+
+test("the present is shown before the rest of the page and the past have come", async () => {
+  const KeyId = await sharedKey("first");
+  await sharedKey("second");
+  const page = await open();
+  await page.getByRole("row", { name: "got its replica of second" }).waitFor();
+  await client(EU).send(new kms.DisableKeyCommand({ KeyId }));
+  await page.getByRole("row", { name: "disabled first" }).waitFor();
+
+  const [script, past] = [await held(page, "**/start.js"), await held(page, "**/events")];
+  await page.reload({ waitUntil: "commit" });
+  await page.getByRole("heading", { name: /^first/ }).waitFor();
+  await table(page, "Disabled");
+  await script();
+  await page.getByRole("button", { name: `Enable it in ${EU}` }).waitFor();
+  await page.keyboard.press("+");
+  await past();
+  await page.getByRole("row", { name: "disabled first" }).waitFor();
+  assert.deepEqual(page.complaints, []);
+});
+
+/** Holds requests back until the function is called that it gives. */
+async function held(page, url) {
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await page.route(url, (route) => released.then(() => route.continue()));
+  return release;
+}
 
 test("the key that somebody reaches for stays, although another one changes", async () => {
   await sharedKey("held");
@@ -182,7 +263,23 @@ for (const colorScheme of ["light", "dark"]) {
     for (const viewport of [undefined, { width: 390, height: 800 }]) {
       const page = await open(undefined, { colorScheme, ...(viewport && { viewport }) });
       await page.getByRole("heading", { name: /^checked/ }).waitFor();
+      await page.getByRole("application").waitFor();
       assert.deepEqual(await barriers(page), []);
     }
   });
 }
+
+// It comes last: the replay goes on after the test.
+test("a real trouble has its page, and is played here", async () => {
+  const page = await open();
+  await page.getByText("Real troubles").click();
+  const play = page.getByRole("button", { name: "play half-imported-set here" });
+  const link = page.getByRole("row").filter({ has: play }).getByRole("link", { name: "see it" });
+  const [report] = await Promise.all([page.context().waitForEvent("page"), link.click()]);
+  await report.getByRole("heading", { name: "In the regions" }).waitFor();
+  await report.close();
+  await play.click();
+  await page.getByText("half-imported-set is being played").waitFor();
+  await table(page, "missing");
+  assert.deepEqual(page.complaints, []);
+});

@@ -1,16 +1,56 @@
 // Prints how long the console of a cluster with 50 keys takes until its first picture is on the screen:
-// node first_picture.mjs, with NODE_PATH and MERIDIAN_BIN as for the tests.
+// node first_picture.mjs [MORE URLS], with NODE_PATH and MERIDIAN_BIN as for the tests.
+//
+// It drives the browser itself: Playwright has every request and every script reported, which no
+// user's browser does.
 
-import { createServer } from "node:http";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { Cluster } from "../../../clients/javascript/index.js";
-import { open } from "./browser.mjs";
+import { busyHour } from "./busy_hour.mjs";
+import { executablePath } from "./chromium.mjs";
 import { EU, US, client, kms } from "./client.mjs";
 
 const KEYS = 50;
-const TIMES = 9;
-/** A new window keeps the browser busy for a while. */
+const TIMES = 21;
+/** A new tab keeps the browser busy for a while. */
 const SETTLES_MS = 1000;
+
+const profile = mkdtempSync(join(tmpdir(), "browser-"));
+const flags = ["--headless", "--no-sandbox", "--remote-debugging-pipe", "--window-size=1280,900"];
+const alone = ["--disable-background-networking", `--user-data-dir=${profile}`, "about:blank"];
+const stdio = ["ignore", "ignore", "ignore", "pipe", "pipe"];
+const browser = spawn(executablePath, [...flags, ...alone], { stdio });
+const asked = [];
+let rest = "";
+browser.stdio[4].on("data", (text) => {
+  const messages = (rest + text).split("\0");
+  rest = messages.pop();
+  for (const { id, result } of messages.map((it) => JSON.parse(it))) asked[id - 1]?.(result);
+});
+const ask = (method, params, sessionId) =>
+  new Promise((answered) => {
+    const id = asked.push(answered);
+    browser.stdio[3].write(`${JSON.stringify({ id, method, params, sessionId })}\0`);
+  });
+
+/** The console shows nothing before it knows the cluster, so its first paint is its first picture. */
+async function paintedMs(url) {
+  const { targetId } = await ask("Target.createTarget", { url: "about:blank" });
+  const { sessionId } = await ask("Target.attachToTarget", { targetId, flatten: true });
+  await sleep(SETTLES_MS);
+  await ask("Page.navigate", { url }, sessionId);
+  await sleep(SETTLES_MS / 2);
+  const expression = 'performance.getEntriesByName("first-contentful-paint")[0].startTime';
+  const { result } = await ask("Runtime.evaluate", { expression }, sessionId);
+  await ask("Target.closeTarget", { targetId });
+  return result.value ?? Infinity;
+}
 
 const cluster = await Cluster.start();
 const us = client(US, { endpoint: cluster.endpoint });
@@ -18,45 +58,20 @@ for (let key = 0; key < KEYS; key++) {
   const { KeyMetadata } = await us.send(new kms.CreateKeyCommand({ MultiRegion: true }));
   await us.send(new kms.ReplicateKeyCommand({ KeyId: KeyMetadata.KeyId, ReplicaRegion: EU }));
 }
-
-/** The console shows nothing before it knows the cluster, so its first paint is its first picture. */
-async function paintedMs(page, url) {
-  await page.waitForTimeout(SETTLES_MS);
-  await page.goto(url, { waitUntil: "commit" });
-  await page.waitForTimeout(SETTLES_MS / 2);
-  return page.evaluate(() => performance.getEntriesByName("first-contentful-paint")[0].startTime);
-}
-
-/** Serves what the console shows as one file without a script: the browser's own share of the time. */
-async function finishedPage() {
-  const page = await open(cluster.endpoint);
-  await page.locator(".life").first().waitFor();
-  const html = await page.evaluate(() => {
-    const rules = [...document.styleSheets].flatMap((it) => [...it.cssRules]);
-    const style = `<style>${rules.map((it) => it.cssText).join("")}</style>`;
-    return `<!DOCTYPE html><meta charset="utf-8">${style}${document.body.outerHTML}`;
-  });
-  await page.context().close();
-  const server = createServer((_, response) => response.end(html));
-  await new Promise((listens) => server.listen(0, "127.0.0.1", listens));
-  return `http://127.0.0.1:${server.address().port}/`;
-}
-
 const sides = [
-  { what: "the console", url: cluster.endpoint, first: [], again: [] },
-  { what: "the same as finished HTML", url: await finishedPage(), first: [], again: [] },
-];
+  ["the console", cluster.endpoint],
+  ["after a busy hour", await busyHour(cluster.endpoint)],
+  ["a few lines of text", `${cluster.endpoint}/console/main.js`],
+  ...process.argv.slice(2).map((url) => [url, url]),
+].map(([what, url]) => ({ what, url, times: [] }));
 for (let time = 0; time < TIMES; time++) {
-  for (const { url, first, again } of sides) {
-    const page = await open("about:blank");
-    first.push(await paintedMs(page, url));
-    again.push(await paintedMs(page, url));
-    await page.context().close();
-  }
+  for (const { url, times } of sides) times.push(await paintedMs(url));
 }
-const median = (all) => all.sort((one, other) => one - other)[TIMES >> 1].toFixed(0);
-for (const { what, first, again } of sides) {
-  console.log(`${what}: ${median(first)} ms in a new window, ${median(again)} ms once more`);
+for (const { what, times } of sides) {
+  times.sort((one, other) => one - other);
+  console.log(`${what}: median ${times[TIMES >> 1]} ms, from ${times[0]} to ${times.at(-1)}`);
 }
-await cluster.stop();
+ask("Browser.close");
+await Promise.all([once(browser, "exit"), cluster.stop()]);
+rmSync(profile, { recursive: true, force: true, maxRetries: 5 });
 process.exit();

@@ -20,13 +20,14 @@ const TROUBLES = [
   `refuse ${EU} ThrottlingException --probability 0.4 at 9s for 3s`,
 ];
 
-async function picture(page, name, height) {
-  const clip = { x: 0, y: 0, width: page.viewportSize().width, height };
+async function picture(page, name) {
+  const { y, height } = await page.getByRole("application").boundingBox();
+  const clip = { x: 0, y: 0, width: page.viewportSize().width, height: y + height + 6 };
   await page.screenshot({ path: join(DOCS, `${name}.png`), clip });
 }
 
 const narrow = { viewport: { width: 1000, height: 900 } };
-const wide = { viewport: { width: 1200, height: 1000 } };
+const wide = { viewport: { width: 1200, height: 1100 } };
 
 async function report() {
   const directory = mkdtempSync(join(tmpdir(), "report-"));
@@ -35,7 +36,7 @@ async function report() {
   const command = ["--", "node", "orders.mjs", "14"];
   spawnSync(MERIDIAN, [...flags, ...command], { stdio: "inherit", cwd: HERE });
   const page = await open(`file://${directory}/instant/report.html`, narrow);
-  await picture(page, "report", 640);
+  await picture(page, "report");
 }
 
 async function livePage() {
@@ -61,7 +62,7 @@ async function livePage() {
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
   await pause(10);
   await page.mouse.move(0, 0);
-  await picture(page, "console", 960);
+  await picture(page, "console");
   await ended;
   await cluster.stop();
 }

@@ -5,9 +5,10 @@ import { test } from "node:test";
 
 import { barriers, open } from "./browser.mjs";
 
-const page = await open(`file://${process.env.REPORT}`);
+const report = () => open(`file://${process.env.REPORT}`);
 
 test("from a broken promise one gets to its first cause", async () => {
+  const page = await report();
   await page.getByRole("heading", { name: "Meridian broke a promise: R4 one primary" }).waitFor();
   const causes = page.getByRole("table").filter({ hasText: "Line" });
   await causes.getByRole("button").first().click();
@@ -17,5 +18,5 @@ test("from a broken promise one gets to its first cause", async () => {
 });
 
 test("axe finds nothing in a report", async () => {
-  assert.deepEqual(await barriers(page), []);
+  assert.deepEqual(await barriers(await report()), []);
 });

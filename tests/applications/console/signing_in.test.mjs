@@ -6,28 +6,33 @@ import { test } from "node:test";
 import { NAME, barriers, endpoint, open } from "./browser.mjs";
 
 const named = endpoint.replace("127.0.0.1", NAME);
-const page = await open(named.replace("http:", "https:"), { ignoreHTTPSErrors: true });
+const secure = () => open(named.replace("http:", "https:"), { ignoreHTTPSErrors: true });
 
-async function signIn(id, secret) {
+async function signIn(page, id, secret) {
   await page.getByLabel("Access key ID").fill(id);
   await page.getByLabel("Secret access key").fill(secret);
   await page.getByRole("button", { name: "Sign in" }).click();
 }
 
 test("one signs in with an access key that may read the history", async () => {
+  const page = await secure();
   await page.getByRole("heading", { name: "Sign in" }).waitFor();
   assert.deepEqual(await barriers(page), []);
-  await signIn("AKIAIDLER", "idler-secret");
+  await signIn(page, "AKIAIDLER", "idler-secret");
   await page.getByText("is not authorized to perform: meridian:ReadHistory").waitFor();
-  await signIn("AKIAADMIN", "wrong");
+  await signIn(page, "AKIAADMIN", "wrong");
   await page.getByText("signature").waitFor();
-  await signIn("AKIAADMIN", "admin-secret");
+  await signIn(page, "AKIAADMIN", "admin-secret");
   await page.getByRole("heading", { name: "The regions agree" }).waitFor();
+  await page.keyboard.press("/");
+  await page.getByRole("searchbox").waitFor();
   await page.reload();
   await page.getByRole("heading", { name: "The regions agree" }).waitFor();
 });
 
 test("what the key may not do is refused in words", async () => {
+  const page = await secure();
+  await signIn(page, "AKIAADMIN", "admin-secret");
   await page.getByLabel("Profile").selectOption("aws-typical");
   await page.getByText("is not authorized to perform: meridian:InjectFault").first().waitFor();
   await page.getByText("New key").click();

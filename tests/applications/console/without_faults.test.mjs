@@ -34,3 +34,15 @@ test("one sees everything and can break nothing", async () => {
   assert.deepEqual(orders, []);
   assert.deepEqual(page.complaints, []);
 });
+
+test("a region whose process ends is said to be silent, and its past stays", async () => {
+  const page = await open();
+  const replicated = page.getByRole("row", { name: "got its replica of safe" });
+  await replicated.waitFor();
+  process.kill(Number(process.env.OTHER_PID), "SIGKILL");
+  await page.getByRole("heading", { name: `No answer from ${EU}` }).waitFor();
+  await replicated.waitFor();
+  await page.reload();
+  await page.getByRole("heading", { name: `No answer from ${EU}` }).waitFor();
+  assert.deepEqual(page.complaints, []);
+});

@@ -14,8 +14,10 @@ use meridian_report::{joined, page_file};
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
                       connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// All that the page runs: it stands sooner if the browser need not ask for each module.
-static SCRIPT: LazyLock<String> = LazyLock::new(|| joined("live/main.js"));
+/// What draws the first picture, and what it loads then. The page stands sooner if the browser need
+/// not ask for each module.
+static SCRIPTS: LazyLock<[(&str, String); 2]> =
+    LazyLock::new(|| ["live/main.js", "live/start.js"].map(|name| (name, joined(name))));
 
 pub fn router() -> Router {
     Router::new().route(
@@ -43,11 +45,8 @@ fn file(name: &str) -> Response {
         (header::CACHE_CONTROL, "no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    let text = match name {
-        "live/main.js" => Some(SCRIPT.as_str()),
-        _ => page_file(name),
-    };
-    match text {
+    let script = SCRIPTS.iter().find(|(known, _)| *known == name);
+    match script.map(|(_, text)| text.as_str()).or(page_file(name)) {
         Some(text) => (headers, text).into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }

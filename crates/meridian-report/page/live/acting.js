@@ -1,7 +1,6 @@
 // What somebody does with the cluster, and what became of it, in words.
 
-import { element, show } from "../dom.js";
-import { mark } from "../promises.js";
+import { element, mark, show } from "../dom.js";
 
 /**
  * A function that carries out an action, such as `act("Rotate orders", () => api.kms(…))`, and tells

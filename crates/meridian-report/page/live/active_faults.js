@@ -70,8 +70,8 @@ export function activeFaults({ api, change, changed, refuse }) {
     element: element(
       "div",
       { class: "active" },
-      element("div", { class: "faulty" }, lines, hint),
       element("div", { class: "stack" }, choices, why),
+      element("div", { class: "faulty" }, lines, hint),
     ),
     faults: () => faults,
     /** How long a new fault lasts, and that in words if it ends by itself. */

@@ -20,7 +20,7 @@ export function cluster({ credentials, endpoint = location.origin, fetch = globa
     const { method, body } = request;
     const headers = credentials
       ? await signed(credentials, { ...request, url })
-      : { ...request.headers, authorization: unproven(request.region) };
+      : { ...request.headers, authorization: unproven(request) };
     const answer = await heard(fetch(url, { method, headers, body, signal, cache: "no-store" }));
     if (answer.ok) return answer;
     throw refusal(answer, await heard(answer.text()));
@@ -33,13 +33,17 @@ export function cluster({ credentials, endpoint = location.origin, fetch = globa
   }
 
   return {
-    /** Calls an operation of AWS KMS in a region. Bytes are base64, and times are in seconds. */
-    kms(region, operation, input = {}) {
+    /**
+     * Calls an operation of AWS KMS in a region. Bytes are base64, and times are in seconds. Who has
+     * not signed in can call as any account.
+     */
+    kms(region, operation, input = {}, account) {
       const headers = {
         "content-type": "application/x-amz-json-1.1",
         "x-amz-target": `TrentService.${operation}`,
       };
-      return said({ method: "POST", path: "/", region, headers, body: JSON.stringify(input) });
+      const body = JSON.stringify(input);
+      return said({ method: "POST", path: "/", region, account, headers, body });
     },
 
     /** Asks for one of the pages about the cluster itself, such as `DELETE /chaos/faults`. */
@@ -49,7 +53,7 @@ export function cluster({ credentials, endpoint = location.origin, fetch = globa
 
     /** Begins to read a stream after the event with this ID, or from where it begins. */
     open(path, signal, lastId) {
-      const headers = lastId === undefined ? {} : { "last-event-id": lastId };
+      const headers = lastId ? { "last-event-id": lastId } : {};
       return send({ method: "GET", path, region: ANY_REGION, headers }, signal);
     },
   };
@@ -59,8 +63,8 @@ export function cluster({ credentials, endpoint = location.origin, fetch = globa
 const ANY_REGION = "us-east-1";
 
 /** Names a region where nobody has to prove who they are. It needs no cryptography. */
-function unproven(region) {
-  return authorization(`test/20000101/${region}/kms/aws4_request`, "host", "none");
+function unproven({ region, account = "test" }) {
+  return authorization(`${account}/20000101/${region}/kms/aws4_request`, "host", "none");
 }
 
 /** What comes of a promise about the network. */

@@ -1,16 +1,17 @@
 // What the page of a running cluster shows: everything that the events have told, at the moment that
 // somebody looks at.
 
-import { keysByChange, learn, nothing } from "../cluster_state.js";
-import { element, show } from "../dom.js";
+import { learn, nothing, shownKey } from "../cluster_state.js";
+import { element, show, update } from "../dom.js";
 import { eventList } from "../event_list.js";
 import { finder } from "../find.js";
-import { keyView } from "../key_view.js";
+import { beside, keyView } from "../key_view.js";
 import { looking } from "../look.js";
 import { shortcuts } from "../shortcuts.js";
 import { timeline } from "../timeline.js";
 import { tellTimeOfDay } from "../words.js";
 import { acting } from "./acting.js";
+import { inFrames } from "./frames.js";
 import { gallery } from "./gallery.js";
 import { headline, verdict } from "./headline.js";
 import { keyActions } from "./key_actions.js";
@@ -23,11 +24,13 @@ const LENGTH_MS = 120_000;
 const STEP_MS = 1000;
 
 /**
- * Functions that take events and the state of the connection. The page is shown once the events have
- * told everything until now.
+ * Functions that take events and the state of the connection. Until the events have told everything
+ * until now, the page shows the `present`, if that is known.
  */
-export function consolePage(api) {
-  const known = nothing();
+export function consolePage(api, present) {
+  let known;
+  /** What the events have told since `begin`, as long as they have not come to `now`. */
+  let coming;
   const look = looking(() => drawSoon());
   look.length ??= LENGTH_MS;
   const now = () => look.set({ at: undefined, other: undefined, to: undefined });
@@ -41,23 +44,37 @@ export function consolePage(api) {
   const record = recording();
   const time = timeline(look, { isLive: true });
   const events = eventList(look, { endpoint: location.origin });
+  const past = element("section", {}, element("p", { class: "soft" }, "Reading the past …"));
   const finding = finder(look);
-  const find = () => finding.open(known, look.at ?? known.toMs);
+  const find = () => known && finding.open(known, look.at ?? known.toMs);
 
   /** The time of the cluster is the page's own, less this. */
   let ahead;
-  let isConnected = false;
-  let isDue = false;
+  let isConnected = true;
   /** Nobody could click something that goes away in between. */
   let isPressed = false;
 
-  function drawSoon() {
-    if (isDue) return;
-    isDue = true;
-    requestAnimationFrame(() => {
-      isDue = false;
-      if (ahead !== undefined && !isPressed) draw();
-    });
+  const drawSoon = inFrames(drawing, () => !known || isPressed);
+
+  function* drawing() {
+    const cluster = known;
+    look.countFrom(cluster.beganMs);
+    const nowMs = Math.floor(performance.now() - ahead);
+    if (isConnected) cluster.toMs = Math.max(cluster.toMs, nowMs);
+    const ms = look.at ?? cluster.toMs;
+    const chosen = shownKey(cluster, look);
+    update(top, headline(cluster, { look, now }, ms, isConnected));
+    yield "key";
+    update(key, keyView(cluster, chosen, ms, find));
+    actions.draw(cluster, chosen);
+    yield "map";
+    map.draw(cluster, ms, { key: chosen, now: look.at === undefined });
+    if (cluster === present) return;
+    yield* time.drawing(cluster, chosen);
+    yield "events";
+    events.draw(cluster);
+    record.draw(cluster);
+    if (!time.element.isConnected) show(past, time.element, record.element, events.element);
   }
 
   function released() {
@@ -65,26 +82,11 @@ export function consolePage(api) {
     drawSoon();
   }
 
-  addEventListener("pointerdown", (event) => (isPressed = event.button === 0), true);
+  const pressed = ({ button, target }) => (isPressed = button === 0 && !target.closest(".picture"));
+  addEventListener("pointerdown", pressed, true);
   // The click comes after this.
   for (const end of ["pointerup", "pointercancel", "contextmenu"])
     addEventListener(end, () => setTimeout(released));
-
-  function draw() {
-    if (isConnected) known.toMs = Math.max(known.toMs, performance.now() - ahead);
-    const ms = look.at ?? known.toMs;
-    const chosen = known.keys.get(look.key) ?? keysByChange(known)[0];
-    show(top, headline(known, { look, now }, ms, isConnected));
-    if (chosen) show(key, keyView(known, chosen, ms, find));
-    else show(key, element("p", { class: "soft" }, "There are no keys yet."));
-    map.draw(known, ms, { key: chosen, now: look.at === undefined });
-    actions.draw(known, chosen);
-    // The first picture is of the present. What led to it comes with the next frame.
-    if (!top.isConnected) return drawSoon();
-    time.draw(known, chosen);
-    record.draw(known);
-    events.draw(known);
-  }
 
   setInterval(() => document.hidden || drawSoon(), STEP_MS);
   const elements = [
@@ -92,36 +94,42 @@ export function consolePage(api) {
     element(
       "main",
       {},
-      element(
-        "div",
-        { class: "now" },
-        element("section", { class: "map" }, map.element),
-        element("div", {}, key, actions.element),
-      ),
-      element("section", {}, time.element, record.element, events.element),
+      beside(map.element, element("div", {}, key, actions.element)),
+      past,
       element("section", { class: "rest" }, gallery(api, act)),
       status,
     ),
     finding.element,
     shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, now),
   ];
+
+  /** It is this late in the cluster, at least. */
+  const hearTime = (ms) => (ahead = Math.min(ahead, performance.now() - ms));
+
+  function turnTo(cluster) {
+    if (cluster.beganMs !== known?.beganMs) ahead = Infinity;
+    known = cluster;
+    hearTime(known.toMs);
+    tellTimeOfDay(known.beganMs);
+    if (top.isConnected) return;
+    Array.from(drawing());
+    document.body.replaceChildren(...elements);
+  }
+
+  if (present) turnTo(present);
   return {
     take(events) {
-      const isBeginning = ahead === undefined;
       for (const { data } of events) {
-        learn(known, data);
-        if (data.type === "begin") {
-          tellTimeOfDay(data.began_ms);
-          ahead = undefined;
-        } else if (data.type === "now" || ahead !== undefined) {
-          ahead = Math.min(ahead ?? Infinity, performance.now() - data.at_ms);
-        }
+        if (data.type === "begin") coming = nothing();
+        learn(coming ?? known, data);
+        if (data.type === "now") {
+          turnTo(coming);
+          coming = undefined;
+        } else if (!coming) hearTime(data.at_ms);
       }
+      if (coming) return;
       actions.hear(known);
-      if (!isBeginning) return drawSoon();
-      if (ahead === undefined) return;
-      draw();
-      if (!top.isConnected) document.body.replaceChildren(...elements);
+      drawSoon();
     },
     connected(is) {
       isConnected = is;

@@ -3,12 +3,25 @@
 const WAIT_MIN_MS = 200;
 const WAIT_MAX_MS = 3000;
 
+/** A long past is read in pieces of so many characters, and for so long at a time. */
+const PIECE = 8192;
+const BUSY_MAX_MS = 4;
+
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
 /**
  * Hands over events as they come, and begins again after the last one when the connection is lost.
  * `open(signal, lastId)` gives a response; `onState` gets "connected", or "lost" with the reason.
  */
 export async function follow(open, onEvents, onState, signal) {
-  for await (const events of batches(open, onState, signal)) onEvents(events);
+  let rested = performance.now();
+  for await (const events of batches(open, onState, signal)) {
+    onEvents(events);
+    // A tab that nobody sees would be woken only once a second.
+    if (performance.now() - rested < BUSY_MAX_MS || globalThis.document?.hidden) continue;
+    await pause(0);
+    rested = performance.now();
+  }
 }
 
 async function* batches(open, onState, signal) {
@@ -23,17 +36,18 @@ async function* batches(open, onState, signal) {
       const parse = parser();
       const reader = body.pipeThrough(new TextDecoderStream()).getReader();
       for (let part; !(part = await reader.read()).done;) {
-        const events = parse(part.value);
-        if (events.length === 0) continue;
-        lastId = events.at(-1).id ?? lastId;
-        yield events;
+        for (let at = 0; at < part.value.length; at += PIECE) {
+          const events = parse(part.value.slice(at, at + PIECE));
+          lastId = events.at(-1)?.id ?? lastId;
+          if (events.length > 0) yield events;
+        }
       }
     } catch (error) {
       reason = error;
     }
     if (signal.aborted) return;
     onState("lost", reason);
-    await new Promise((resolve) => setTimeout(resolve, waitMs));
+    await pause(waitMs);
     waitMs = Math.min(2 * waitMs, WAIT_MAX_MS);
   }
 }

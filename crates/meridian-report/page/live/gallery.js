@@ -33,7 +33,7 @@ function list(replays, play) {
     what,
     element("a", { href: `/replays/${name}`, target: "_blank" }, "see it"),
     button("play it here", () => play(name), {
-      "class": "quiet",
+      "class": "link",
       "aria-label": `play ${name} here`,
     }),
     reports.map((it, number) => [

@@ -1,11 +1,9 @@
 // The state of the cluster in one sentence.
 
-import { faultsAt, keyAt, keysByChange } from "../cluster_state.js";
-import { button, element } from "../dom.js";
+import { faultsAt, keyAt, keysByChange, nameOf, silentAt } from "../cluster_state.js";
+import { button, element, mark } from "../dom.js";
 import { profile } from "../faults.js";
-import { nameOf } from "../find.js";
 import { isAgreed } from "../material.js";
-import { mark } from "../promises.js";
 import { count, list, moment } from "../words.js";
 
 export function headline(known, { look, now }, ms, isConnected) {
@@ -17,7 +15,7 @@ export function headline(known, { look, now }, ms, isConnected) {
       { class: "name" },
       element("b", {}, "Meridian"),
       ` ${moment(Math.round(ms)).slice(0, 8)}`,
-      look.at !== undefined && button("Back to now", now, { id: "now" }),
+      (look.at ?? look.to) !== undefined && button("Back to now", now, { id: "now" }),
       faults > 0 && element("span", { class: "bad" }, ` ${count(faults, "fault")}`),
     ),
     element("h1", {}, mark(good), words),
@@ -29,6 +27,9 @@ const NAMED = 2;
 
 export function verdict(known, ms, isConnected) {
   if (!isConnected) return { good: false, words: "The cluster does not answer" };
+  if (ms < known.fromMs) return { good: false, words: "The cluster has forgotten this moment" };
+  const silent = silentAt(known, ms);
+  if (silent.length) return { good: false, words: `No answer from ${list(silent)}` };
   const open = keysByChange(known).filter((life) => !isAgreed(known.regions, keyAt(life, ms)));
   if (!open.length) return { good: true, words: "The regions agree" };
   const named = open.slice(0, NAMED).map(nameOf);

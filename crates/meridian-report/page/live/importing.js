@@ -14,14 +14,15 @@ export function freshMaterial() {
  * Imports bytes into a key of one region, and answers with the ID of the material. `expires` is in
  * milliseconds since 1970, in the time of that region.
  */
-export async function importMaterial(cluster, { region, key, bytes, isNew, expires }) {
+export async function importMaterial(cluster, { region, account, key, bytes, isNew, expires }) {
+  const call = (operation, input) => cluster.kms(region, operation, input, account);
   const parameters = { KeyId: key, ...WRAPPING };
-  const given = await cluster.kms(region, "GetParametersForImport", parameters);
+  const given = await call("GetParametersForImport", parameters);
   const publicKey = await subtle().importKey("spki", decoded(given.PublicKey), OAEP, false, [
     "encrypt",
   ]);
   const wrapped = await subtle().encrypt(OAEP, publicKey, bytes);
-  const imported = await cluster.kms(region, "ImportKeyMaterial", {
+  const imported = await call("ImportKeyMaterial", {
     KeyId: key,
     ImportToken: given.ImportToken,
     EncryptedKeyMaterial: encoded(wrapped),
@@ -38,9 +39,9 @@ export function materials(cluster) {
   const kept = new Map();
   return {
     /** Imports new material where the key is primary. */
-    async create({ region, key, expires }) {
+    async create(to) {
       const bytes = freshMaterial();
-      const into = { region, key, bytes, expires };
+      const into = { ...to, bytes };
       try {
         const id = await importMaterial(cluster, { ...into, isNew: true }).catch((error) => {
           if (error.isDefinite !== false) throw error;
@@ -59,8 +60,7 @@ export function materials(cluster) {
     has: (id) => kept.has(id),
 
     /** Imports material that is kept into another region, or again where it is gone. */
-    repeat: (id, { region, key, expires }) =>
-      importMaterial(cluster, { region, key, bytes: kept.get(id), isNew: false, expires }),
+    repeat: (id, to) => importMaterial(cluster, { ...to, bytes: kept.get(id), isNew: false }),
 
     /** Wipes material that no region needs any more. */
     forget(id) {

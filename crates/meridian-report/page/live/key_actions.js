@@ -1,11 +1,10 @@
 // What can be done with a key now: first what its state asks for, and the rest folded, each with the
 // reason if it is not possible.
 
-import { keyAt } from "../cluster_state.js";
+import { keyAt, nameOf } from "../cluster_state.js";
 import { copyButtons } from "../copy_button.js";
 import { copies } from "../copying.js";
 import { button, element, show } from "../dom.js";
-import { nameOf } from "../find.js";
 import { actions } from "./actions.js";
 import { newKey } from "./new_key.js";
 import { performing } from "./performing.js";

@@ -1,23 +1,51 @@
-// Starts the page of a running cluster, and asks who somebody is if the cluster wants to know.
+// Draws the first picture with as little script as it takes. Everything that can be pressed, and the
+// past, are loaded once it is on the screen.
 
-import { cluster } from "./cluster.js";
-import { consolePage } from "./console_page.js";
-import { follow } from "./events.js";
-import { credentials, forget, signingIn } from "./signing_in.js";
+import { shownKey } from "../cluster_state.js";
+import { element } from "../dom.js";
+import { beside, keyView } from "../key_view.js";
+import { parsed } from "../look.js";
+import { regionMap } from "../map.js";
+import { tellTimeOfDay } from "../words.js";
+import { headline } from "./headline.js";
+import { NOW, presentOf } from "./present.js";
 
-function begin(who) {
-  const api = cluster({ credentials: who });
-  const stop = new AbortController();
-  const state = (state, reason) => {
-    if (reason?.status !== 403) return page.connected(state === "connected");
-    stop.abort();
-    forget();
-    document.body.replaceChildren(signingIn(reason.message, begin));
-  };
-  const open = (signal, last) => api.open("/events", signal, last);
-  follow(open, (events) => page.take(events), state, stop.signal);
-  // The first events are on their way while it is made.
-  const page = consolePage(api);
+function firstPicture(known) {
+  const look = parsed(location.hash.slice(1));
+  const key = shownKey(known, look);
+  const map = regionMap({ hasTable: false });
+  tellTimeOfDay(known.beganMs);
+  map.draw(known, known.toMs, { key });
+  const table = element("section", { class: "key" }, keyView(known, key, known.toMs));
+  return [
+    element("header", {}, headline(known, { look }, known.toMs, true)),
+    element("main", { "aria-busy": "true" }, beside(map.element, table)),
+  ];
 }
 
-begin(credentials());
+/** Not every browser tells when it has painted, and a tab in the background does not paint. */
+const PAINTED_WITHIN_MS = 150;
+
+function painted() {
+  return new Promise((resolve) => {
+    const heard = (entries) => entries.getEntriesByName("first-contentful-paint")[0] && resolve();
+    new PerformanceObserver(heard).observe({ type: "paint", buffered: true });
+    setTimeout(resolve, PAINTED_WITHIN_MS);
+  });
+}
+
+async function main() {
+  // The document has asked for this already.
+  const present = await presentOf(fetch(NOW));
+  if (present) {
+    document.body.replaceChildren(...firstPicture(present));
+    await painted();
+  }
+  const style = element("link", { rel: "stylesheet", href: "/console/live/live.css" });
+  const styled = new Promise((resolve) => style.addEventListener("load", resolve));
+  document.head.append(style);
+  const [{ start }] = await Promise.all([import("./start.js"), styled]);
+  start(present);
+}
+
+main();

@@ -25,8 +25,11 @@ export function performing(api, until, tell) {
 
   async function perform(call) {
     const { type, region, key, material, isNew } = call;
-    if (type !== "ImportKeyMaterial") return { answer: await api.kms(region, type, input(call)) };
-    const to = { region, key: key.split("/")[1] };
+    const [account, id] = key?.split("/") ?? [];
+    if (type !== "ImportKeyMaterial") {
+      return { answer: await api.kms(region, type, input(call), account) };
+    }
+    const to = { region, account, key: id };
     return { material: isNew ? await made.create(to) : await made.repeat(material, to) };
   }
 

@@ -2,18 +2,20 @@
 // each fault at its time.
 
 import { changes } from "../changes.js";
-import { keyAt } from "../cluster_state.js";
+import { faultsAt, keyAt } from "../cluster_state.js";
 import { profile } from "../faults.js";
-import { label, numberOf, step } from "../operations.js";
+import { isAgreed } from "../material.js";
+import { expecting, label, numberOf, step } from "../operations.js";
 import { flow, span } from "../writing.js";
 
 /** Shorter times between two steps are not written down. */
 const PAUSE_MIN_MS = 200;
-/** What was heard so shortly before a step may come later than it when it is played. */
-const HEARD_MS = 1000;
 /** How long a scenario may take without saying so, and how long it may go on after its last step. */
 const LENGTH_MS = 600_000;
 const REST_MS = 60_000;
+
+/** Calls of which the other regions of a key hear. */
+const SPREADS = /Replicate|Primary|Material|Rotate/;
 
 /** Everything that somebody did after one moment and until another. */
 export function scenarioText(cluster, fromMs, toMs) {
@@ -26,13 +28,22 @@ export function scenarioText(cluster, fromMs, toMs) {
   const nameOf = names(lives);
   const there = lives.map((life) => asItWas(cluster, life, fromMs, nameOf)).filter(Boolean);
   const begun = there.flatMap(({ calls }) => calls.map((it) => step(cluster, it, nameOf)));
-  const steps = begun.filter((it) => it && !it.holds);
+  const steps = begun.filter((it) => it?.call);
+  /** Keys whose other regions may not have heard of an earlier step. */
+  const spreading = new Set(steps.length ? lives : []);
   let lastMs = fromMs;
   for (const it of done) {
     const made = step(cluster, it, nameOf);
-    if (!made || made.holds) continue;
-    const due = timed(cluster, it, lastMs, steps.length, nameOf);
-    steps.push({ ...due, ...made, when: due.when });
+    if (!made?.call && !made?.fault) continue;
+    // The first step need not wait for somebody to begin.
+    const pauseMs = steps.length ? it.at_ms - lastMs : 0;
+    const delay = pauseMs >= PAUSE_MIN_MS ? span(pauseMs) : undefined;
+    const life = cluster.keys.get(it.key);
+    const heard = spreading.has(life) && heardBefore(cluster, life, it);
+    if (heard) steps.push({ delay, ...expecting({ key: nameOf(life), ...heard }) }, made);
+    else steps.push({ delay, ...made });
+    if (heard?.converged) spreading.delete(life);
+    if (SPREADS.test(it.type)) spreading.add(life);
     lastMs = it.at_ms;
   }
   const lines = (items) => items.map((it) => `  - ${flow(it)}\n`).join("");
@@ -114,28 +125,21 @@ function asItWas(cluster, life, ms, nameOf) {
   return { key, calls };
 }
 
-/** When a step is due: as soon as its region has heard what it needs, or so long after the last one. */
-function timed(cluster, it, lastMs, at, nameOf) {
-  const pause = (ms) => (ms >= PAUSE_MIN_MS ? span(ms) : undefined);
-  const need = needed(cluster, it, nameOf);
-  if (need && need.sinceMs > lastMs - HEARD_MS) {
-    return { when: need.condition, delay: pause(it.at_ms - need.sinceMs) };
+/** What regions had heard when a call was made. When it is played, they may be slower. */
+function heardBefore(cluster, life, { type, at_ms, region, material, isNew }) {
+  const { regions } = cluster;
+  const known = { in: [region], material: numberOf(life, material) };
+  if (type === "ImportKeyMaterial" && !isNew) return known;
+  const [before, after] = [keyAt(life, at_ms - 1), keyAt(life, at_ms)];
+  const isExternal = after.some((it) => it?.snapshot.external);
+  if (type === "RotateKeyOnDemand" && material && isExternal) {
+    return { ...known, material_state: "PENDING_ROTATION" };
   }
-  // The first step need not wait for somebody to begin.
-  return { delay: at ? pause(it.at_ms - lastMs) : undefined };
-}
-
-/** What a region had to hear before it could do this, and when it did. */
-function needed(cluster, { type, region, key, material, isNew }, nameOf) {
-  const life = cluster.keys.get(key);
-  const spans = life?.spans[cluster.regions.indexOf(region)] ?? [];
-  const isImport = type === "ImportKeyMaterial" && !isNew;
-  const isRotation = type === "RotateKeyOnDemand" && material && spans[0]?.snapshot.external;
-  const state = isRotation ? "PENDING_ROTATION" : undefined;
-  if (!isImport && !isRotation) return undefined;
-  const isHeard = (it) => it.id === material && (!state || it.state === state);
-  const since = spans.find((it) => it.snapshot.materials.some(isHeard));
-  const number = numberOf(life, material);
-  const condition = { key: nameOf(life), in: [region], material: number, material_state: state };
-  return since && { sinceMs: since.from_ms, condition };
+  const isBusy = (it) => it && (it.snapshot.rotation || /Creating|Updating/.test(it.state));
+  const isAtRest = (spans) => isAgreed(regions, spans) && !spans.some(isBusy);
+  const members = regions.filter((it, place) => before[place] || it === region);
+  // Without faults, a call is answered once the other regions have heard of it.
+  const isInstant = !faultsAt(cluster, at_ms).length && !after.some((it) => it?.snapshot.rotation);
+  const hadAgreed = members.length > 1 && (isInstant || [before, after].some(isAtRest));
+  return hadAgreed ? { in: members, converged: true } : undefined;
 }

@@ -16,6 +16,7 @@ test("a call is copied for AWS with the endpoint of the cluster, and as a step",
     "aws":
       "aws kms replicate-key --region us-east-1 --key-id mrk-1 --replica-region eu-west-1 " +
       "--endpoint-url http://127.0.0.1:4599",
+    "meridian": "meridian key replicate mrk-1 --to eu-west-1",
     "scenario step": "- {region: us-east-1, call: {replicate: {key: orders, to: eu-west-1}}}",
   });
 });
@@ -35,7 +36,7 @@ test("what came about by itself is copied as how to see it", () => {
   assert.equal(seen.meridian, "meridian key show mrk-1 --endpoint http://localhost:1");
   assert.equal(
     seen["scenario step"],
-    "- {holds: {key: orders, in: [us-east-1], current_material: 2}}",
+    "- {holds: {key: orders, in: [us-east-1], current_material: 2}, within: 60s}",
   );
 });
 
@@ -44,6 +45,14 @@ test("a refused call is expected to be refused again", () => {
   const copied = texts(refused);
   assert.match(copied.aws, /^aws kms encrypt .*--plaintext/);
   assert.match(copied["scenario step"], /encrypt: .*expect: {error: DisabledException}/);
+});
+
+test("what a refusal does not say of its call is left to be filled in", () => {
+  const refused = (operation) =>
+    texts({ type: "refused", region: "eu-west-1", operation, code: "ThrottlingException" });
+  assert.match(refused("Decrypt")["scenario step"], /decrypt: {key: KEY, ciphertext: /);
+  assert.equal(refused("ReplicateKey").meridian, "meridian key replicate KEY --to REGION");
+  assert.equal(refused("ListKeys").aws, "aws kms list-keys --region eu-west-1");
 });
 
 test("a fault is copied with its length, in the shortest form that there is", () => {

@@ -16,6 +16,7 @@ function snapshot(news) {
   return {
     key: KEY,
     author: true,
+    primary: US,
     external: true,
     enabled: true,
     state: "Enabled",
@@ -137,4 +138,53 @@ test("only what is near a moment is told, however much there is", () => {
     near.map((it) => it.at_ms),
     [21, 20, 19],
   );
+});
+
+const refusal = (at_ms, code, message) => ({
+  type: "refused",
+  at_ms,
+  region: 1,
+  operation: "Encrypt",
+  code,
+  message,
+});
+
+function because(known) {
+  const refused = happenings(known, Infinity, ALL).find((it) => it.type === "refused");
+  return sentence(known, causeOf(known, refused));
+}
+
+test("a call that is refused before the change is noticed leads to it all the same", () => {
+  const disabled = [60, 1, { state: "Disabled", enabled: false }];
+  const known = cluster(refusal(10, "DisabledException", `${ARN} is disabled.`), disabled);
+  assert.equal(because(known), "eu-west-1 disabled orders");
+});
+
+test("a key that is not found leads to the replica that is on its way", () => {
+  const missed = refusal(30, "NotFoundException", `Key '${ARN}' does not exist`);
+  const known = cluster([10, 0, { replicas: {} }], [20, 0, {}], missed);
+  assert.equal(because(known), "us-east-1 replicated orders to eu-west-1");
+});
+
+test("how a key was when the events of another process began is no change", () => {
+  const key = snapshot({ key: "111122223333/mrk-2" });
+  assert.deepEqual(told(cluster({ type: "saw", at_ms: 50, region: 1, key, earlier: true })), []);
+});
+
+test("a hand-over that lies between two looks is told, the cause before its effect", () => {
+  const moved = { primary: EU, replicas: { [US]: {} } };
+  const known = cluster([10, 1, { ...moved, author: true }], [10, 0, { ...moved, author: false }]);
+  assert.deepEqual(told(known), [
+    "eu-west-1 became the primary region of orders",
+    "us-east-1 began to hand orders over to eu-west-1",
+  ]);
+});
+
+test("of what another node tells again, only the difference is news", () => {
+  const again = (at_ms, news) => {
+    return { type: "saw", at_ms, region: 0, key: snapshot(news), earlier: true };
+  };
+  const gone = { type: "gone", at_ms: 50, region: 0, key: "111122223333/mrk-2" };
+  const known = cluster(again(50, {}), gone, again(60, { state: "Disabled", enabled: false }));
+  assert.deepEqual(told(known), ["us-east-1 disabled orders"]);
 });

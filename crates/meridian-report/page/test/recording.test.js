@@ -3,45 +3,16 @@ import { execFile } from "node:child_process";
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { test } from "node:test";
 import { promisify } from "node:util";
 
-import { Cluster } from "../../../../clients/javascript/index.js";
-import { keyAt, learn, nothing } from "../cluster_state.js";
+import { keyAt } from "../cluster_state.js";
 import { actions } from "../live/actions.js";
-import { cluster } from "../live/cluster.js";
-import { follow } from "../live/events.js";
-import { performing } from "../live/performing.js";
 import { scenarioText } from "../live/scenario_text.js";
+import { followed } from "./followed.js";
 
 const [US, EU] = ["us-east-1", "eu-west-1"];
-const known = nothing();
-const waiting = new Set();
-const isOver = new AbortController();
-let running;
-let page;
-let perform;
-
-before(async () => {
-  running = await Cluster.start({ regions: [US, EU] });
-  page = cluster({ endpoint: running.endpoint });
-  perform = performing(page, until, () => {});
-  const take = (events) => {
-    for (const { data } of events) learn(known, data);
-    for (const it of waiting) if (it.holds(known)) it.resolve(waiting.delete(it));
-  };
-  const open = (signal, last) => page.open("/events", signal, last);
-  follow(open, take, () => {}, isOver.signal);
-});
-after(async () => {
-  isOver.abort();
-  await running.stop();
-});
-
-function until(holds) {
-  if (holds(known)) return Promise.resolve();
-  return new Promise((resolve) => waiting.add({ holds, resolve }));
-}
+const { known, page, perform, until } = await followed([US, EU]);
 
 /** Does what a button with these words does, once it can be pressed. */
 async function press(key, words) {
@@ -85,11 +56,23 @@ test("what is done by hand with a link cut is played again as it was", async () 
   const steps = text
     .split("\n")
     .map((line) => /call: {(\w+)|(fault):/.exec(line)?.slice(1).join(""));
-  assert.equal(steps.filter(Boolean).join(" "), "disable fault import import rotate fault");
+  // A scenario gives a key its alias in every region, but this replica had none.
+  const expected = "delete_alias disable fault import import rotate fault";
+  assert.equal(steps.filter(Boolean).join(" "), expected);
   assert.match(text, /name: orders, origin: external, region: us-east-1, replicas: \[eu-west-1\]/);
   const file = join(await mkdtemp(join(tmpdir(), "recorded-")), "recorded.yaml");
   await writeFile(file, text);
   const program = process.env.MERIDIAN_BIN ?? "meridian";
   const played = await promisify(execFile)(program, ["scenario", "run", file, "--simulate"]);
   assert.match(played.stdout, /everything was as expected/);
+});
+
+test("the actions of another account's key are called as that account", async () => {
+  const account = "444455556666";
+  const { KeyMetadata } = await page.kms(US, "CreateKey", { Origin: "EXTERNAL" }, account);
+  const key = `${account}/${KeyMetadata.KeyId}`;
+  await until(() => known.keys.has(key));
+  await press(key, "Import new material everywhere");
+  await press(key, `Disable it in ${US}`);
+  await until(() => known.keys.get(key).spans[0].at(-1).state === "Disabled");
 });

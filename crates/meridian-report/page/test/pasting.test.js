@@ -1,0 +1,72 @@
+// What the page copies does the same when somebody pastes it.
+
+import assert from "node:assert/strict";
+import { exec } from "node:child_process";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { after, test } from "node:test";
+import { promisify } from "node:util";
+
+import { copies } from "../copying.js";
+import { scenarioText } from "../live/scenario_text.js";
+import { followed } from "./followed.js";
+
+const [US, EU] = ["us-east-1", "eu-west-1"];
+const { endpoint, known, until } = await followed([US, EU]);
+const cwd = await mkdtemp(join(tmpdir(), "pasted-"));
+after(() => rm(cwd, { recursive: true }));
+const env = {
+  PATH: `${dirname(process.env.MERIDIAN_BIN)}:${process.env.PATH}`,
+  AWS_ACCESS_KEY_ID: "test",
+  AWS_SECRET_ACCESS_KEY: "test",
+};
+const shell = (text) => promisify(exec)(`set -e\n${text}`, { cwd, env });
+const copied = (it, way) => new Map(copies(known, it, endpoint)).get(way);
+
+/** Pastes a call of each kind, and waits until the page tells of it. Gives the key. */
+async function pasteLife(way) {
+  let key;
+  async function paste(type, region, more, then = type) {
+    const before = known.changes.length;
+    await shell(copied({ type, region, key, ...more }, way));
+    const told = (type) => known.changes.slice(before).find((it) => it.type === type);
+    await until(() => told(type) && told(then));
+    assert.deepEqual(told(type), { ...told(type), region, ...more });
+    return told(type);
+  }
+  const isEverywhere = (holds) =>
+    until(() => known.keys.get(key).spans.every((it) => holds(it.at(-1))));
+  async function importBoth(between) {
+    const { material } = await paste("ImportKeyMaterial", US, { isNew: true });
+    await between?.();
+    await isEverywhere(({ snapshot }) => snapshot.materials.some((it) => it.id === material));
+    await paste("ImportKeyMaterial", EU, { material }, between ? undefined : "can rotate");
+    return material;
+  }
+  ({ key } = await paste("CreateKey", US, { external: true, isMultiRegion: true }));
+  const material = await importBoth(() => paste("ReplicateKey", US, { to: EU }, "joined"));
+  const second = await importBoth();
+  await paste("RotateKeyOnDemand", US);
+  await isEverywhere((it) => it.current === second && !it.rotating_to);
+  await paste("UpdatePrimaryRegion", US, { to: EU }, "became primary");
+  await isEverywhere((it) => it.state === "Enabled");
+  for (const type of ["CreateAlias", "DeleteAlias"]) await paste(type, EU, { alias: "alias/a" });
+  for (const type of ["DisableKey", "ScheduleKeyDeletion", "CancelKeyDeletion", "EnableKey"]) {
+    await paste(type, US);
+  }
+  await paste("DeleteImportedKeyMaterial", US, { material });
+  return key;
+}
+
+test("as meridian commands, and what has happened then as a scenario", async () => {
+  const key = await pasteLife("meridian");
+  const happened = known.changes.filter((it) => it.key === key);
+  const steps = happened.map((it) => `  ${copied(it, "scenario step")}\n`);
+  await writeFile(join(cwd, "steps.yaml"), `version: 1\nname: steps\ntimeline:\n${steps.join("")}`);
+  await shell("meridian scenario check steps.yaml");
+  await writeFile(join(cwd, "recorded.yaml"), scenarioText(known, known.fromMs, known.toMs));
+  await shell("cat recorded.yaml; meridian scenario run recorded.yaml --simulate");
+});
+
+test("as aws commands", () => pasteLife("aws"));

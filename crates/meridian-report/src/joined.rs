@@ -12,7 +12,10 @@ use crate::page::page_file;
 pub fn joined(name: &str) -> String {
     let mut script = "const modules = {};\n".to_owned();
     let exports = add(name, &mut script, &mut BTreeSet::new());
-    script + &format!("export const {{ {exports} }} = modules[\"{name}\"];\n")
+    if !exports.is_empty() {
+        script += &format!("export const {{ {exports} }} = modules[\"{name}\"];\n");
+    }
+    script
 }
 
 /// Gives the names that the module exports.

@@ -242,14 +242,13 @@ fn a_call_of_the_application_waits_for_its_step() {
 
 #[test]
 fn the_next_step_waits_as_long_as_something_may_take_to_hold() {
-    let text = format!(
-        "version: 1\nname: story\ntimeline:\n  - {{holds: {{key: orders}}, within: 500ms}}\n  \
-         - {{heal: all}}\n{CREATE}"
-    );
-    let mut it = Performance::new(crate::read(&text).expect("the scenario is right"));
-    let view = View::default();
-    assert!(it.due(0, &view).is_empty());
-    assert_eq!(it.next_time(), Some(500));
-    assert_eq!(it.due(500, &view).len(), 1);
-    assert_eq!(it.into_records().0[0].met, Some(false));
+    for (now_ms, view, met) in [(200, seen("Enabled"), true), (500, View::default(), false)] {
+        let mut it = performance(&format!(
+            "  - {{holds: {{key: orders}}, within: 500ms}}\n  - {{step: next, heal: all}}\n{CREATE}"
+        ));
+        assert!(due(&mut it, 0, &View::default()).is_empty());
+        assert_eq!(it.next_time(), Some(500));
+        assert_eq!(names(&due(&mut it, now_ms, &view)), ["next"]);
+        assert_eq!(it.into_records().0[0].met, Some(met));
+    }
 }

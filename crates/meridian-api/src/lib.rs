@@ -60,7 +60,7 @@ pub use kms::Kms;
 pub use machine_clock::machine_now_ms;
 pub use observer::Observer;
 pub use other_services::OtherServices;
-pub use port::Port;
+pub use port::{HOME, Port};
 pub use serve::serve;
 pub use socket::{Duplex, Socket};
 pub use throttle::Throttle;

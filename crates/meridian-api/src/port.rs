@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::header::{ACCEPT, ORIGIN};
-use http::{Method, Request, StatusCode};
+use http::{Method, Request, Uri};
 use http_body::Body;
 use tonic_web::GrpcWebLayer;
 use tower::{BoxError, Layer as _, Service, ServiceExt as _, service_fn};
@@ -19,6 +19,9 @@ use crate::door::Door;
 use crate::grpc::KeyManagement;
 use crate::other_services::{self, OtherServices};
 use crate::{aws_json, aws_query, browser, grpc, unwritten};
+
+/// The route that answers a browser which opens the port.
+pub const HOME: &str = "/console";
 
 /// The operations on both wires, which are nearly all that comes, and every
 /// other route. A router's own steps would be a tenth of the cost of a call.
@@ -32,8 +35,6 @@ pub struct Port {
     routes: Router,
     /// Get what is not for KMS.
     others: Option<OtherServices>,
-    /// What a browser shows that opens the port.
-    home: Option<fn() -> Response>,
 }
 
 impl Port {
@@ -45,19 +46,12 @@ impl Port {
             aws_json: Some(door),
             routes,
             others: None,
-            home: None,
         }
     }
 
     /// Passes on what is for other services.
     pub fn with_others(self, others: Option<OtherServices>) -> Port {
         Port { others, ..self }
-    }
-
-    /// Has a page for browsers.
-    pub fn with_home(self, home: fn() -> Response) -> Port {
-        let home = Some(home);
-        Port { home, ..self }
     }
 
     /// Whether anybody may call without proving who they are.
@@ -124,10 +118,9 @@ impl Port {
                 }
             }
             _ if path == "/" && request.method() == Method::GET && is_browser(&request) => {
-                let answer = self
-                    .home
-                    .map_or_else(|| StatusCode::NOT_FOUND.into_response(), |it| it());
-                async move { sent(answer) }.boxed()
+                let mut request = request;
+                *request.uri_mut() = Uri::from_static(HOME);
+                self.route(request, sent)
             }
             _ if grpc::is_web(request.headers()) => {
                 let port = self.clone();
@@ -167,7 +160,6 @@ impl From<Router> for Port {
             key_management: None,
             routes,
             others: None,
-            home: None,
         }
     }
 }

@@ -96,3 +96,6 @@ export function mark(good) {
     good ? "✓ " : "✗ ",
   );
 }
+
+/** The JSON that the document holds. */
+export const held = () => JSON.parse(document.getElementById("data").text);

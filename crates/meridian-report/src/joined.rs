@@ -1,37 +1,35 @@
-//! Joins modules of the page into one: a browser asks a cluster for one file, and a report, which
-//! may not import any, holds it.
+//! Joins modules of the page into scripts. A document cannot hold modules that import each other.
 
 use std::collections::BTreeSet;
 
-use crate::page::page_file;
+use crate::page::file;
 
-/// A module with everything that it imports, as one module.
+/// A script for each of these modules, with everything that it imports and no script before it has.
 ///
 /// Each part runs once, after those that it needs, and leaves what it exports in `modules`. The
 /// parts import by name only, and export only what they declare.
-pub fn joined(name: &str) -> String {
-    let mut script = "const modules = {};\n".to_owned();
-    let exports = add(name, &mut script, &mut BTreeSet::new());
-    if !exports.is_empty() {
-        script += &format!("export const {{ {exports} }} = modules[\"{name}\"];\n");
-    }
-    script
+pub fn joined<const N: usize>(names: [&str; N]) -> [String; N] {
+    let mut added = BTreeSet::new();
+    names.map(|name| {
+        let mut script = "\"use strict\";\nvar modules = modules ?? {};\n".to_owned();
+        add(name, &mut script, &mut added);
+        script
+    })
 }
 
-/// Gives the names that the module exports.
-fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) -> String {
-    let source = page_file(name).unwrap_or_else(|| panic!("{name} is not among the files"));
+fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
+    if !added.insert(name.to_owned()) {
+        return;
+    }
     let mut exports = Vec::new();
     let mut part = "\n".to_owned();
-    for line in source.lines() {
+    for line in file(name).lines() {
         if let Some(declaration) = line.strip_prefix("export ") {
             exports.push(declared(declaration));
             part += declaration;
         } else if let Some((names, path)) = import(line) {
             let module = beside(name, path);
-            if added.insert(module.clone()) {
-                add(&module, script, added);
-            }
+            add(&module, script, added);
             part += &format!("{names}}} = modules[\"{module}\"];");
         } else {
             part += line;
@@ -41,7 +39,6 @@ fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) -> String 
     let part = part.replace("\nimport {", "\nconst {");
     let exports = exports.join(", ");
     *script += &format!("modules[\"{name}\"] = (() => {{{part}return {{ {exports} }};\n}})();\n");
-    exports
 }
 
 /// The end of an import, which may have begun some lines before: its last names, and from where.

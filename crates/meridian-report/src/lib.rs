@@ -2,11 +2,14 @@
 //!
 //! A [`Run`] is a history and its verdict, from either driver. From it come a JSON document, one
 //! page of HTML that needs nothing else, and JUnit XML with one test case for each promise. The
-//! page is the JSON document with the scripts in `page/`, which draw it in the browser.
+//! page is the JSON document with the scripts in `page/`, which draw it in the browser. The
+//! [`Console`] is the same page for a running cluster.
 //!
 //! There is no file, no clock and no judgement here.
 
 mod application;
+mod console;
+mod document;
 mod html;
 mod joined;
 mod json;
@@ -16,9 +19,8 @@ mod run;
 mod unknown;
 
 pub use application::{Application, AtRisk, Calls, Habit, OperationSummary, Refusal};
+pub use console::Console;
 pub use html::html;
-pub use joined::joined;
 pub use json::json;
 pub use junit::{failed_tests, junit, junit_cases};
-pub use page::page_file;
 pub use run::{Case, Run};

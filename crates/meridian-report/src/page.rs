@@ -1,4 +1,4 @@
-//! The files of the page. A report holds those that draw, and a running cluster serves all.
+//! The files of the page. A report holds those that draw, and the console has all.
 
 macro_rules! files {
     ($($name:literal)*) => {
@@ -59,7 +59,6 @@ const FILES: &[(&str, &str)] = files!(
     "live/headline.js"
     "live/icon.svg"
     "live/importing.js"
-    "live/index.html"
     "live/key_actions.js"
     "live/live.css"
     "live/main.js"
@@ -78,8 +77,8 @@ const FILES: &[(&str, &str)] = files!(
     "live/steps.js"
 );
 
-/// One file of the page.
-pub fn page_file(name: &str) -> Option<&'static str> {
+pub fn file(name: &str) -> &'static str {
     let found = FILES.iter().find(|(known, _)| *known == name);
-    found.map(|(_, text)| *text)
+    let (_, text) = found.unwrap_or_else(|| panic!("{name} is not among the files"));
+    text
 }

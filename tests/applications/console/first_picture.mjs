@@ -61,7 +61,7 @@ for (let key = 0; key < KEYS; key++) {
 const sides = [
   ["the console", cluster.endpoint],
   ["after a busy hour", await busyHour(cluster.endpoint)],
-  ["a few lines of text", `${cluster.endpoint}/console/main.js`],
+  ["a few lines of text", `${cluster.endpoint}/health`],
   ...process.argv.slice(2).map((url) => [url, url]),
 ].map(([what, url]) => ({ what, url, times: [] }));
 for (let time = 0; time < TIMES; time++) {

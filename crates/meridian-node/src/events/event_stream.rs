@@ -5,6 +5,7 @@
 //! * `GET /events/now`: how everything is, and no more.
 
 use std::convert::Infallible;
+use std::future::ready;
 use std::sync::Arc;
 
 use axum::Router;
@@ -19,6 +20,7 @@ use meridian_api::is_name_of_any_site;
 
 use crate::events::all_events::{AllEvents, Message};
 use crate::events::elsewhere::Elsewhere;
+use crate::events::event::Event;
 use crate::events::recent_events::RecentEvents;
 
 const NOW: &str = "/events/now";
@@ -33,12 +35,31 @@ pub struct EventStream {
     pub elsewhere: Elsewhere,
     /// Nobody has to prove who they are.
     pub is_open: bool,
+    /// An audit log says who has read the events.
+    pub is_audited: bool,
 }
 
 impl EventStream {
     pub fn router(self) -> Router {
         let routes = Router::new().route("/events", get(answer));
         routes.route(NOW, get(answer)).with_state(self)
+    }
+
+    /// How everything is, for a request that nobody has checked or logged. Empty if somebody would
+    /// have to.
+    pub async fn now_for_anybody(self, headers: &HeaderMap) -> Vec<Event> {
+        if !self.is_open || self.is_audited || is_misled(headers) {
+            return Vec::new();
+        }
+        let events = self.all().now().filter_map(|it| ready(it.event));
+        events.collect().await
+    }
+
+    fn all(self) -> AllEvents {
+        AllEvents {
+            others: self.elsewhere.sources(self.here.began_ms()),
+            here: self.here,
+        }
     }
 }
 
@@ -47,10 +68,7 @@ async fn answer(State(events): State<EventStream>, uri: Uri, headers: HeaderMap)
         let why = "Any site could have this name: ask by the address of the machine.\n";
         return (StatusCode::FORBIDDEN, why).into_response();
     }
-    let all = AllEvents {
-        others: events.elsewhere.sources(events.here.began_ms()),
-        here: events.here,
-    };
+    let all = events.all();
     let last = headers.get("last-event-id").and_then(|it| it.to_str().ok());
     let messages = match uri.path() {
         NOW => all.now(),

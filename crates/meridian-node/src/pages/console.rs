@@ -1,53 +1,48 @@
-//! The console: `GET /` in a browser, and the files that its page is made of. They hold nothing of
-//! the cluster, so anybody may read them.
+//! The console: `GET /` in a browser, and the files that it asks for. Anybody may read them, so the
+//! page holds the state of the cluster only where anybody may read that, too.
 
 use std::sync::LazyLock;
 
 use axum::Router;
-use axum::extract::Path;
-use axum::http::{StatusCode, header};
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use meridian_report::{joined, page_file};
+use meridian_api::HOME;
+use meridian_report::Console;
 
-/// The page runs its own scripts, and speaks to nobody but the port that it came from.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
-                      connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+use crate::events::event_stream::EventStream;
 
-/// What draws the first picture, and what it loads then. The page stands sooner if the browser need
-/// not ask for each module.
-static SCRIPTS: LazyLock<[(&str, String); 2]> =
-    LazyLock::new(|| ["live/main.js", "live/start.js"].map(|name| (name, joined(name))));
+static CONSOLE: LazyLock<Console> = LazyLock::new(Console::default);
 
-pub fn router() -> Router {
-    Router::new().route(
-        "/console/{*file}",
-        get(|Path(name): Path<String>| async move { file(&name) }),
-    )
+pub fn router(events: EventStream) -> Router {
+    Router::new()
+        .route(HOME, get(page))
+        .route("/console/{file}", get(file))
+        .with_state(events)
 }
 
-/// The page itself.
-pub fn home() -> Response {
-    file("live/index.html")
+async fn page(State(events): State<EventStream>, headers: HeaderMap) -> Response {
+    let present = events.now_for_anybody(&headers).await;
+    let present = serde_json::to_string(&present).expect("events are JSON");
+    answer("text/html; charset=utf-8", CONSOLE.html(&present).into())
 }
 
-fn file(name: &str) -> Response {
-    let kind = match name.rsplit('.').next() {
-        Some("js") => "text/javascript; charset=utf-8",
-        Some("svg") => "image/svg+xml",
-        Some("css") => "text/css; charset=utf-8",
-        _ => "text/html; charset=utf-8",
-    };
+async fn file(Path(name): Path<String>) -> Response {
+    match CONSOLE.file(&name) {
+        Some((kind, text)) => answer(kind, text.into()),
+        None => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
+fn answer(kind: &str, body: Body) -> Response {
     let headers = [
         (header::CONTENT_TYPE, kind),
-        (header::CONTENT_SECURITY_POLICY, POLICY),
+        (header::CONTENT_SECURITY_POLICY, CONSOLE.policy()),
         // The next start may be another release.
         (header::CACHE_CONTROL, "no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    let script = SCRIPTS.iter().find(|(known, _)| *known == name);
-    match script.map(|(_, text)| text.as_str()).or(page_file(name)) {
-        Some(text) => (headers, text).into_response(),
-        None => StatusCode::NOT_FOUND.into_response(),
-    }
+    (headers, body).into_response()
 }

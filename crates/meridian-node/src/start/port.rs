@@ -39,11 +39,14 @@ impl Process {
                 regions: self.regions.clone(),
             },
             is_open: !self.access.is_enforced(),
+            is_audited: self.audit.is_some(),
         };
         let audit = AuditService {
             log: self.audit.clone(),
         };
-        let mut pages_for_all = pages.for_monitoring().merge(console::router());
+        let mut pages_for_all = pages
+            .for_monitoring()
+            .merge(console::router(events.clone()));
         let routes = pages
             .for_clients()
             .merge(chaos_pages)
@@ -80,7 +83,6 @@ impl Process {
         }
         .port(administration, pages_for_all)
         .with_others(self.others.clone())
-        .with_home(console::home)
     }
 
     /// Faults and time for the whole cluster.

@@ -2,13 +2,13 @@
 // past, are loaded once it is on the screen.
 
 import { shownKey } from "../cluster_state.js";
-import { element } from "../dom.js";
+import { element, held } from "../dom.js";
 import { beside, keyView } from "../key_view.js";
 import { parsed } from "../look.js";
 import { regionMap } from "../map.js";
 import { tellTimeOfDay } from "../words.js";
 import { headline } from "./headline.js";
-import { NOW, presentOf } from "./present.js";
+import { presentOf } from "./present.js";
 
 function firstPicture(known) {
   const look = parsed(location.hash.slice(1));
@@ -34,18 +34,19 @@ function painted() {
   });
 }
 
-async function main() {
-  // The document has asked for this already.
-  const present = await presentOf(fetch(NOW));
-  if (present) {
-    document.body.replaceChildren(...firstPicture(present));
-    await painted();
-  }
-  const style = element("link", { rel: "stylesheet", href: "/console/live/live.css" });
-  const styled = new Promise((resolve) => style.addEventListener("load", resolve));
-  document.head.append(style);
-  const [{ start }] = await Promise.all([import("./start.js"), styled]);
-  start(present);
+function loadTheRest() {
+  const script = element("script", { src: "/console/start.js" });
+  script.addEventListener("error", () => {
+    const words = "The rest of this page did not arrive. Load it again when the cluster runs.";
+    document.body.prepend(element("p", { class: "bad", role: "alert" }, words));
+  });
+  document.head.append(script);
 }
 
-main();
+/** What the first picture shows, if there is one. */
+export const first = presentOf(held());
+
+if (first) {
+  document.body.append(...firstPicture(first));
+  painted().then(loadTheRest);
+} else loadTheRest();

@@ -2,16 +2,20 @@
 
 import { cluster } from "./cluster.js";
 import { consolePage } from "./console_page.js";
-import { follow } from "./events.js";
-import { NOW, presentOf } from "./present.js";
+import { follow, parser } from "./events.js";
+import { first } from "./main.js";
+import { presentOf } from "./present.js";
 import { credentials, forget, signingIn } from "./signing_in.js";
 
-/** `present` is what the first picture shows, if there is one. */
-export const start = (present) => begin(credentials(), present);
+/** Nothing if it is refused: whoever asks for all events next will hear why. */
+async function askedPresent(api) {
+  const text = api.open("/events/now").then((it) => it.text());
+  return presentOf(parser()(await text.catch(() => "")).map((it) => it.data));
+}
 
 async function begin(who, present) {
   const api = cluster({ credentials: who });
-  if (who) present ??= await presentOf(api.open(NOW));
+  present ??= await askedPresent(api);
   const stop = new AbortController();
   const state = (state, reason) => {
     if (reason?.status !== 403) return page.connected(state === "connected");
@@ -24,3 +28,5 @@ async function begin(who, present) {
   // The first events are on their way while it is made.
   const page = consolePage(api, present);
 }
+
+begin(credentials(), first);

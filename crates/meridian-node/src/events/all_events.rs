@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
+use meridian_proto::node::v1::EventPosition;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::events::event::{Event, LiveEvent};
-use crate::events::recent_events::{Batch, Position, RecentEvents, Since};
+use crate::events::recent_events::{Batch, RecentEvents, Since};
 
 /// How long to wait for the past of other processes. One that takes longer tells it after `now`.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -45,7 +46,9 @@ pub struct AllEvents {
 
 impl AllEvents {
     /// How everything is now, and no more.
-    pub fn now(self) -> BoxStream<'static, Message> {
+    pub fn now(mut self) -> BoxStream<'static, Message> {
+        // Calls are of the past.
+        self.others.retain(|it| it.region().is_some());
         sent_by(async move |out| self.begin(Since::Now, &out).await.map(drop))
     }
 
@@ -89,8 +92,6 @@ impl AllEvents {
         for (source, batches) in reader.sources.iter_mut().enumerate() {
             let batch = if source == HERE {
                 batches.next().await??
-            } else if matches!(since, Since::Now) && self.others[source - 1].region().is_none() {
-                continue;
             } else {
                 let batch = timeout_at(deadline, batches.next()).await;
                 let batch = batch.ok().flatten().flatten();
@@ -135,7 +136,7 @@ impl AllEvents {
             let Some(batch) = batch else { continue };
             for (next, event) in batch.events {
                 if let Some(next) = next {
-                    positions.0[source] = Some(Position { next, ..batch.end });
+                    positions.0[source] = Some(EventPosition { next, ..batch.end });
                 }
                 send(out, Some(positions.id()), Some(event)).await?;
             }
@@ -148,19 +149,12 @@ impl AllEvents {
             return Some(());
         };
         let at_ms = self.here.now_ms();
-        send(
-            out,
-            None,
-            Some(
-                LiveEvent::Contact {
-                    at_ms,
-                    region,
-                    answers,
-                }
-                .into(),
-            ),
-        )
-        .await
+        let contact = LiveEvent::Contact {
+            at_ms,
+            region,
+            answers,
+        };
+        send(out, None, Some(contact.into())).await
     }
 }
 
@@ -175,21 +169,21 @@ struct Reader {
 }
 
 /// One for each source; none for those that have not answered yet.
-struct Positions(Vec<Option<Position>>);
+struct Positions(Vec<Option<EventPosition>>);
 
 impl Positions {
     fn of(id: &str, sources: usize) -> Option<Positions> {
         let position = |text: &str| {
             let (began_ms, next) = text.split_once('-')?;
             let (began_ms, next) = (began_ms.parse().ok()?, next.parse().ok()?);
-            Some(Position { began_ms, next })
+            Some(EventPosition { began_ms, next })
         };
         let all: Vec<_> = id.split('.').map(position).collect();
         (all.len() == sources && all[HERE].is_some()).then_some(Positions(all))
     }
 
     fn id(&self) -> String {
-        let text = |Position { began_ms, next }| format!("{began_ms}-{next}");
+        let text = |EventPosition { began_ms, next }| format!("{began_ms}-{next}");
         let all = self.0.iter().map(|it| it.map(text).unwrap_or_default());
         all.collect::<Vec<_>>().join(".")
     }

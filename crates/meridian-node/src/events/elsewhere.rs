@@ -10,7 +10,7 @@ use futures::stream::BoxStream;
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::watch_events_request::Since as Asked;
 use meridian_proto::node::v1::watch_events_response::Event as Sent;
-use meridian_proto::node::v1::{EventPosition, WatchEventsRequest, WatchEventsResponse};
+use meridian_proto::node::v1::{WatchEventsRequest, WatchEventsResponse};
 use serde_json::Value;
 use tokio::sync::mpsc;
 use tonic::Status;
@@ -19,7 +19,7 @@ use crate::clock::machine_now_ms;
 use crate::core::Core;
 use crate::events::all_events::{Source, sent_by};
 use crate::events::event::Event;
-use crate::events::recent_events::{Batch, Position, RecentEvents, Since};
+use crate::events::recent_events::{Batch, RecentEvents, Since};
 use crate::peers::directory::Directory;
 use crate::start::all_regions::AllRegions;
 
@@ -123,9 +123,7 @@ fn request(keys: bool, since: Since) -> WatchEventsRequest {
     let since = match since {
         Since::Beginning => None,
         Since::Now => Some(Asked::Now(true)),
-        Since::Position(Position { began_ms, next }) => {
-            Some(Asked::Position(EventPosition { began_ms, next }))
-        }
+        Since::Position(it) => Some(Asked::Position(it)),
     };
     WatchEventsRequest { keys, since }
 }
@@ -159,9 +157,7 @@ pub fn answer(
     let since = match since {
         None => Since::Beginning,
         Some(Asked::Now(_)) => Since::Now,
-        Some(Asked::Position(EventPosition { began_ms, next })) => {
-            Since::Position(Position { began_ms, next })
-        }
+        Some(Asked::Position(it)) => Since::Position(it),
     };
     let answers = events.follow(since).map(move |batch| {
         let wanted = batch.events.into_iter().filter(|(_, event)| match keys {
@@ -172,11 +168,10 @@ pub fn answer(
             json: event.to_json(),
             next,
         });
-        let Position { began_ms, next } = batch.end;
         WatchEventsResponse {
             begins: batch.begins,
             events: sent.collect(),
-            end: Some(EventPosition { began_ms, next }),
+            end: Some(batch.end),
         }
     });
     answers.boxed()
@@ -184,16 +179,16 @@ pub fn answer(
 
 /// The events of an answer, with times that count from when the events here began.
 fn batch(answer: WatchEventsResponse, began_here_ms: i64) -> Batch {
-    let EventPosition { began_ms, next } = answer.end.unwrap_or_default();
+    let end = answer.end.unwrap_or_default();
     let events = answer.events.into_iter().filter_map(|Sent { json, next }| {
         let mut event: Value = serde_json::from_str(&json).ok()?;
-        event["at_ms"] = (event["at_ms"].as_i64()? + began_ms - began_here_ms).into();
+        event["at_ms"] = (event["at_ms"].as_i64()? + end.began_ms - began_here_ms).into();
         Some((next, Event::Elsewhere(event)))
     });
     Batch {
         begins: answer.begins,
         events: events.collect(),
-        end: Position { began_ms, next },
+        end,
     }
 }
 

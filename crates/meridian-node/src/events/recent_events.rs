@@ -11,6 +11,7 @@ use futures::stream::BoxStream;
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, Region, RegionName};
+use meridian_proto::node::v1::EventPosition;
 use tokio::sync::{Notify, watch};
 
 use crate::clock::machine_now_ms;
@@ -73,15 +74,6 @@ pub struct Situation {
     pub faults: BTreeMap<String, Fault>,
 }
 
-/// How far somebody has read the events of one process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Position {
-    /// When they began. That tells them from the events of another process, or of another start.
-    pub began_ms: i64,
-    /// The number of the next event.
-    pub next: u64,
-}
-
 /// Where somebody begins to read.
 #[derive(Clone, Copy)]
 pub enum Since {
@@ -90,7 +82,7 @@ pub enum Since {
     /// With how everything is now.
     Now,
     /// After what was read before, or at the beginning if that is not kept any more.
-    Position(Position),
+    Position(EventPosition),
 }
 
 /// Some events of one process.
@@ -99,7 +91,7 @@ pub struct Batch {
     pub begins: bool,
     /// Each with the number of the next one, if somebody can go on after it.
     pub events: Vec<(Option<u64>, Event)>,
-    pub end: Position,
+    pub end: EventPosition,
 }
 
 impl Default for RecentEvents {
@@ -253,7 +245,7 @@ impl RecentEvents {
         Some(Batch {
             begins,
             events: start.chain(later).collect(),
-            end: Position { began_ms, next },
+            end: EventPosition { began_ms, next },
         })
     }
 

@@ -1,6 +1,6 @@
 //! What a step does.
 
-use meridian_chaos::At;
+use meridian_chaos::{At, Profile};
 use meridian_proto::v1;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -33,6 +33,8 @@ pub enum Action {
     },
     /// Faults end.
     Heal(Heal),
+    /// This profile takes the place of the one before.
+    Profile(Profile),
     /// The time of all regions moves forward.
     Advance(Span),
     /// This is expected to hold.
@@ -121,6 +123,7 @@ impl Action {
             Action::Fault { fault, .. } => regions_of(fault),
             Action::Holds { condition, .. } => condition.regions.clone(),
             Action::Heal(_)
+            | Action::Profile(_)
             | Action::Advance(_)
             | Action::Show { .. }
             | Action::Probe(_)
@@ -143,6 +146,7 @@ impl Action {
             }
             Action::Heal(Heal::All) => "heal all".into(),
             Action::Heal(Heal::One(id)) => format!("heal {id}"),
+            Action::Profile(profile) => format!("profile {}", profile.name()),
             Action::Advance(span) => format!("advance {span}"),
             Action::Holds { condition, .. } => format!("holds: {}", condition.words()),
             Action::Show { key, .. } => format!("show {key}"),

@@ -159,6 +159,8 @@ mod tests {
             key: "orders".into(),
             origin: Origin::External,
             multi_region: true,
+            spec: None,
+            usage: None,
         };
         let id = "mrk-00000000000000000000000000000001";
         let metadata = KeyMetadata {

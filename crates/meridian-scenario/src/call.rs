@@ -4,6 +4,7 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use crate::scenario::{Origin, yes};
 use crate::span::Span;
@@ -21,6 +22,12 @@ pub enum Call {
         /// Whether it can have replicas.
         #[serde(default = "yes")]
         multi_region: bool,
+        /// AWS's `KeySpec`; a symmetric encryption key when left out.
+        #[serde(default)]
+        spec: Option<String>,
+        /// AWS's `KeyUsage`, which goes with `spec`.
+        #[serde(default)]
+        usage: Option<String>,
     },
     /// CreateAlias.
     CreateAlias {
@@ -145,6 +152,17 @@ pub enum Call {
         /// The key.
         key: String,
     },
+    /// Any other operation.
+    Other {
+        /// AWS's name of it, such as `Sign`.
+        operation: String,
+        /// The key that it gets as `KeyId`; none when left out.
+        #[serde(default)]
+        key: Option<String>,
+        /// The rest of the request, as AWS's JSON has it.
+        #[serde(default)]
+        input: Map<String, Value>,
+    },
 }
 
 fn seven() -> i32 {
@@ -192,12 +210,12 @@ impl Call {
             | Call::Encrypt { key, .. }
             | Call::Grant { key, .. }
             | Call::Describe { key } => Some(key),
-            Call::Decrypt { key, .. } => key.as_deref(),
+            Call::Decrypt { key, .. } | Call::Other { key, .. } => key.as_deref(),
         }
     }
 
     /// AWS's name of the operation.
-    pub fn operation(&self) -> &'static str {
+    pub fn operation(&self) -> &str {
         match self {
             Call::Create { .. } => "CreateKey",
             Call::CreateAlias { .. } => "CreateAlias",
@@ -217,6 +235,7 @@ impl Call {
             Call::Grant { .. } => "CreateGrant",
             Call::Decrypt { .. } => "Decrypt",
             Call::Describe { .. } => "DescribeKey",
+            Call::Other { operation, .. } => operation,
         }
     }
 

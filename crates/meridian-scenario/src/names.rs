@@ -42,6 +42,7 @@ impl<'a> Names<'a> {
                     names.faults.insert(&fault.id);
                 }
                 Action::Heal(_)
+                | Action::Profile(_)
                 | Action::Advance(_)
                 | Action::Holds { .. }
                 | Action::Show { .. }

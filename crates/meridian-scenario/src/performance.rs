@@ -235,6 +235,7 @@ impl Performance {
                 self.faults_end(&heal, now_ms);
                 Task::Heal(heal)
             }
+            Action::Profile(profile) => Task::Profile(profile),
             Action::Advance(span) => Task::Advance(span),
             Action::Probe(probe) => Task::Probe(probe),
             Action::Show { .. } => {

@@ -49,6 +49,8 @@ fn of_key(key: &KeyToBegin) -> Vec<Setup> {
         key: name(),
         origin: key.origin,
         multi_region: key.multi_region,
+        spec: key.spec.clone(),
+        usage: key.usage.clone(),
     };
     let mut setups = vec![at(&home(), None, create)];
     let mut materials = key.materials.iter().copied();

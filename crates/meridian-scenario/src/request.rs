@@ -1,8 +1,9 @@
 //! From a call of a scenario to the request that a client sends.
 
 use bytes::Bytes;
-use meridian_kms::{Request, Timestamp};
+use meridian_kms::{Operation, Request, Timestamp};
 use meridian_proto::v1::*;
+use serde_json::{Map, Value};
 
 use crate::bindings::Bindings;
 use crate::call::Call;
@@ -20,6 +21,22 @@ pub fn material(number: u64) -> [u8; 32] {
     bytes
 }
 
+/// The request of any operation, from AWS's JSON.
+pub(crate) fn other_request(
+    name: &str,
+    key_id: Option<String>,
+    input: &Map<String, Value>,
+) -> Result<Request, String> {
+    let operation = Operation::from_name(name);
+    let operation = operation.ok_or_else(|| format!("{name:?} is no operation, such as Sign"))?;
+    let mut input = input.clone();
+    input.extend(key_id.map(|id| ("KeyId".into(), id.into())));
+    let text = Value::Object(input).to_string();
+    let json = serde_json::from_str(&text).map_err(|why| why.to_string())?;
+    Request::decode_json(operation, &json)
+        .map_err(|why| format!("{name} cannot take this input: {why}"))
+}
+
 impl Bindings {
     /// The request of a call; of an import the first, which [`Bindings::import_request`] follows.
     ///
@@ -34,6 +51,8 @@ impl Bindings {
             Call::Create {
                 origin,
                 multi_region,
+                spec,
+                usage,
                 ..
             } => {
                 let origin = match origin {
@@ -43,6 +62,8 @@ impl Bindings {
                 Request::CreateKey(CreateKeyRequest {
                     origin: Some(origin.into()),
                     multi_region: Some(*multi_region),
+                    key_spec: spec.clone(),
+                    key_usage: usage.clone(),
                     ..Default::default()
                 })
             }
@@ -120,6 +141,9 @@ impl Bindings {
                 key_id,
                 ..Default::default()
             }),
+            Call::Other {
+                operation, input, ..
+            } => other_request(operation, key_id, input)?,
         })
     }
 

@@ -154,6 +154,12 @@ pub struct KeyToBegin {
     /// Whether it can have replicas.
     #[serde(default = "yes")]
     pub multi_region: bool,
+    /// AWS's `KeySpec`; a symmetric encryption key when left out.
+    #[serde(default)]
+    pub spec: Option<String>,
+    /// AWS's `KeyUsage`, which goes with `spec`.
+    #[serde(default)]
+    pub usage: Option<String>,
     /// Imported materials by number, the oldest first: equal numbers are equal
     /// bytes. Only for the origin `external`.
     #[serde(default)]

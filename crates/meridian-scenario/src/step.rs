@@ -13,6 +13,7 @@ use crate::call::Call;
 use crate::condition::Condition;
 use crate::expectation::Expectation;
 use crate::nth_call::NthCall;
+use crate::scenario::Lags;
 use crate::span::Span;
 
 /// One step.
@@ -60,8 +61,8 @@ pub enum Trigger {
 }
 
 /// A step as the file has it: at most one of `at`, `every`, `when`, `after`,
-/// `after_end_of` and `before`, and exactly one of `call`, `fault`, `heal`, `advance`,
-/// `holds`, `show` and `probe`.
+/// `after_end_of` and `before`, and exactly one of `call`, `fault`, `heal`, `profile`,
+/// `advance`, `holds`, `show` and `probe`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct StepLine {
@@ -105,6 +106,8 @@ struct StepLine {
     lasting: Option<Span>,
     /// `all`, or the ID of a fault that ends.
     heal: Option<String>,
+    /// This profile takes the place of the one before.
+    profile: Option<Lags>,
     /// The time of all regions moves forward.
     advance: Option<Span>,
     /// This is expected to hold at this time.
@@ -122,7 +125,8 @@ struct StepLine {
 }
 
 const TRIGGERS: &str = "a step has only one of at, every, when, after, after_end_of and before";
-const ACTIONS: &str = "a step has exactly one of call, fault, heal, advance, holds, show and probe";
+const ACTIONS: &str =
+    "a step has exactly one of call, fault, heal, profile, advance, holds, show and probe";
 
 impl TryFrom<StepLine> for Step {
     type Error = String;
@@ -176,6 +180,7 @@ impl StepLine {
             self.called()?,
             self.wrong(name)?,
             heal.map(Action::Heal),
+            self.profile.take().map(|it| Action::Profile(it.into())),
             self.advance.take().map(Action::Advance),
             self.holds.take().map(|condition| Action::Holds {
                 condition,

@@ -307,3 +307,21 @@ fn a_drawn_scenario_is_the_run_that_it_names() {
         Some(meridian_sim::run(&plan).digest)
     );
 }
+
+#[test]
+fn a_profile_takes_the_place_of_the_one_before() {
+    let story = |profile: &str| {
+        format!(
+            "\
+profile: aws-worst
+timeline:
+  - {{at: 1s, profile: {profile}}}
+  - {{region: eu-west-1, call: {{replicate: {{key: plain, to: us-east-1}}}}}}
+  - {{holds: {{key: plain, in: [us-east-1], key_state: Enabled}}, within: 2s}}
+"
+        )
+    };
+    let calmed = outcome(&story("instant"), 1);
+    assert!(calmed.is_met(), "{:#?}", calmed.unmet);
+    assert!(!outcome(&story("aws-worst"), 1).is_met());
+}

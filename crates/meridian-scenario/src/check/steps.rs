@@ -12,6 +12,7 @@ use crate::action::{Action, Heal};
 use crate::call::{Call, KeyName};
 use crate::condition::Condition;
 use crate::expectation::{Expectation, code_and_part};
+use crate::request::other_request;
 use crate::step::{Step, Trigger};
 
 impl<'a> Check<'a> {
@@ -114,7 +115,11 @@ impl<'a> Check<'a> {
                 }
             }
             Action::Heal(Heal::One(id)) => self.unless_ok(&["heal"], self.names.fault(id)),
-            Action::Heal(Heal::All) | Action::Advance(_) | Action::Probe(_) | Action::Say => {}
+            Action::Heal(Heal::All)
+            | Action::Profile(_)
+            | Action::Advance(_)
+            | Action::Probe(_)
+            | Action::Say => {}
             Action::Holds { condition, .. } => self.condition("holds", condition),
             Action::Show { key, .. } => self.unless_ok(&["show"], self.names.key(key)),
         }
@@ -157,6 +162,11 @@ impl<'a> Check<'a> {
                 if let Some(token) = token {
                     self.unless_ok(&[variant], self.names.grant(token));
                 }
+            }
+            Call::Other {
+                operation, input, ..
+            } => {
+                self.unless_ok(&[variant], other_request(operation, None, input).map(drop));
             }
             Call::Grant { to, .. } => self.unless_ok(&[variant], account(to)),
             Call::CreateAlias { alias, .. } | Call::DeleteAlias { alias }

@@ -130,6 +130,11 @@ impl World {
     }
 
     fn lags(&mut self, profile: Profile) {
+        let all = self.faults.iter(i64::MIN).map(|it| it.id.clone());
+        let before: Vec<String> = all.filter(|id| Profile::of_fault(id).is_some()).collect();
+        for id in before {
+            self.end_fault(&id);
+        }
         let regions: Vec<String> = self.names.iter().map(ToString::to_string).collect();
         for fault in profile.faults(&regions) {
             self.fault_comes(fault);

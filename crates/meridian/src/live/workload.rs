@@ -45,6 +45,8 @@ fn create(key: &str) -> Call {
         key: key.to_owned(),
         origin: Origin::Generated,
         multi_region: true,
+        spec: None,
+        usage: None,
     }
 }
 

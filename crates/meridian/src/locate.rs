@@ -1,6 +1,7 @@
 //! Finding a key in a cluster: which regions hold it, and which is the primary.
 
 use futures::future::join_all;
+use meridian_kms::KeyId;
 use meridian_proto::v1::{DescribeKeyRequest, KeyMetadata};
 
 use crate::call_failed::CallFailed;
@@ -65,7 +66,8 @@ pub async fn locate(cluster: &Cluster, key: &str, from: Option<&str>) -> anyhow:
         Some(name) => vec![cluster.region(name)?],
         None => cluster.regions().await?,
     };
-    let answers = join_all(asked.iter().map(|region| look_up(region, key))).await;
+    let name = full_name(key);
+    let answers = join_all(asked.iter().map(|region| describe(region, &name))).await;
     let found = one_key(key, answers, only.is_some())?;
     let configuration = found.multi_region_configuration.as_ref();
     let primary = configuration
@@ -105,16 +107,11 @@ fn located(cluster: &Cluster, found: &KeyMetadata, regions: &[String]) -> anyhow
     })
 }
 
-/// What the region says of the key. If no key there has this ID, it may be an alias without
-/// `alias/` in front.
-async fn look_up(region: &Region, key: &str) -> Result<KeyMetadata, CallFailed> {
-    let unknown = match describe(region, key).await {
-        Err(failed) if failed.is("NotFoundException") && !key.starts_with("arn:") => failed,
-        answer => return answer,
-    };
-    match describe(region, &alias_name(key)).await {
-        Err(failed) if !failed.is_unanswered() => Err(unknown),
-        answer => answer,
+/// What is neither an ARN nor a key ID is an alias, perhaps without `alias/` in front.
+fn full_name(key: &str) -> String {
+    match key.starts_with("arn:") || key.parse::<KeyId>().is_ok() {
+        true => key.to_owned(),
+        false => alias_name(key),
     }
 }
 
@@ -227,8 +224,10 @@ mod tests {
 
     #[test]
     fn an_alias_may_lack_its_prefix() {
-        assert_eq!(alias_name("team/orders"), "alias/team/orders");
-        assert_eq!(alias_name("alias/orders"), "alias/orders");
+        assert_eq!(full_name("team/orders"), "alias/team/orders");
+        assert_eq!(full_name("alias/orders"), "alias/orders");
+        let id = format!("mrk-{:032}", 1);
+        assert_eq!(full_name(&id), id);
     }
 
     #[test]

@@ -28,6 +28,12 @@ pub struct CreateArgs {
     /// Create a multi-Region key, even without replicas
     #[arg(long)]
     multi_region: bool,
+    /// AWS's KeySpec, such as RSA_2048 or HMAC_256 [default: SYMMETRIC_DEFAULT]
+    #[arg(long, value_name = "SPEC")]
+    spec: Option<String>,
+    /// AWS's KeyUsage, such as SIGN_VERIFY; every spec but the default needs one
+    #[arg(long, value_name = "USAGE")]
+    usage: Option<String>,
     /// Where the key material comes from
     #[arg(long, value_enum, default_value_t = Origin::AwsKms)]
     origin: Origin,
@@ -118,6 +124,16 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
             "add --material random, or --material FILE with 32 bytes",
         ));
     }
+    let takes_32_bytes = matches!(
+        args.spec.as_deref(),
+        None | Some("SYMMETRIC_DEFAULT" | "HMAC_256")
+    );
+    if args.material.is_some() && !takes_32_bytes {
+        return Err(advice(
+            "--material is 32 bytes, which a key of this spec cannot take",
+            "leave --material out, and import with `aws kms import-key-material`",
+        ));
+    }
     if !external && args.material.is_some() {
         return Err(advice(
             "you can only import material into a key with --origin external",
@@ -134,6 +150,8 @@ async fn create(cluster: &Cluster, args: &CreateArgs) -> anyhow::Result<Located>
     let request = CreateKeyRequest {
         origin: Some(args.origin.as_str().to_owned()),
         multi_region: Some(multi_region),
+        key_spec: args.spec.clone(),
+        key_usage: args.usage.clone(),
         description: args.description.clone(),
         ..Default::default()
     };

@@ -8,7 +8,7 @@ use meridian_kms::MaterialState;
 use meridian_kms::Origin;
 use meridian_kms::Role;
 use meridian_kms::Version;
-use meridian_kms::{KeyRef, KeyState, RegionName, Timestamp};
+use meridian_kms::{KeyRef, KeyState, KeyUsage, Region, RegionName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// One key as one region has it at one time.
@@ -31,6 +31,11 @@ pub struct KeySnapshot {
     /// The region that is primary, as known here.
     pub primary: RegionName,
     pub spec: KeySpec,
+    #[serde(default, skip_serializing_if = "KeyUsage::is_default")]
+    pub usage: KeyUsage,
+    /// What is left of the waiting period, if its deletion is scheduled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub days_until_deletion: Option<i64>,
     /// Imported material?
     pub external: bool,
     /// The replicas by the version at which they joined.
@@ -63,7 +68,7 @@ pub struct MaterialSnapshot {
 
 impl KeySnapshot {
     /// The snapshot of a key in a region.
-    pub fn of(key: &Key, here: &RegionName) -> KeySnapshot {
+    pub fn of(key: &Key, here: &Region) -> KeySnapshot {
         let shared = &key.shared;
         let materials = shared.materials.iter().map(|material| MaterialSnapshot {
             id: material.id,
@@ -80,13 +85,15 @@ impl KeySnapshot {
         KeySnapshot {
             key: key.key,
             author: matches!(key.role, Role::Primary { .. }),
-            state: key.state(here),
+            state: key.state(here.name()),
             description: key.description.clone(),
             aliases: key.aliases.iter().map(ToString::to_string).collect(),
             enabled: key.enabled,
             version: shared.version,
             primary: shared.primary.clone(),
             spec: shared.spec,
+            usage: shared.usage,
+            days_until_deletion: key.days_until_deletion(here.now()),
             external: shared.origin == Origin::External,
             replicas: shared.replicas.clone(),
             materials: materials.collect(),

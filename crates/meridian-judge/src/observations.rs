@@ -21,7 +21,7 @@ impl HistoryEvent {
         let saw = difference.changed.into_iter().map(|key| HistoryEvent::Saw {
             at_ms,
             region,
-            key: Arc::new(KeySnapshot::of(key, after.name())),
+            key: Arc::new(KeySnapshot::of(key, after)),
         });
         let gone = difference
             .gone

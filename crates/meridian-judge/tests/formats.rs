@@ -43,6 +43,8 @@ fn key_snapshot() -> KeySnapshot {
         version,
         primary: region("us-east-1"),
         spec: meridian_crypto::KeySpec::SymmetricDefault,
+        usage: Default::default(),
+        days_until_deletion: None,
         external: true,
         replicas: BTreeMap::from([(eu.clone(), version)]),
         materials: vec![MaterialSnapshot {

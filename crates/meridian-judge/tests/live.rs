@@ -52,6 +52,8 @@ fn saw(ids: &[MaterialId]) -> HistoryEvent {
         },
         primary: "us-east-1".parse().expect("a region"),
         spec: meridian_crypto::KeySpec::SymmetricDefault,
+        usage: Default::default(),
+        days_until_deletion: None,
         external: false,
         replicas: Default::default(),
         materials: ids.iter().enumerate().map(material).collect(),

@@ -20,7 +20,7 @@ use crate::key_set::{
 };
 use crate::key_store::Custody;
 use crate::planted::{Bug, is_planted};
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 
 pub use alias::{ALIASES_PER_KEY_MAX, Alias};
 pub use grant::{Constraints, GRANTS_PER_KEY_MAX, Grant, GrantId, Party};
@@ -174,6 +174,14 @@ impl Key {
             Role::Primary { reports, .. } => reports,
             Role::Replica { .. } => &NONE,
         }
+    }
+
+    /// What is left of its waiting period, rounded to days, if its deletion is scheduled.
+    pub fn days_until_deletion(&self, now: Timestamp) -> Option<i64> {
+        Some(match self.deletion? {
+            Deletion::At(at) => (at.0 - now.0 + DAY_MS / 2) / DAY_MS,
+            Deletion::AfterReplicas { window_days } => window_days.into(),
+        })
     }
 
     /// The key state, seen from `here`.

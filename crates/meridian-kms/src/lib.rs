@@ -49,7 +49,7 @@ pub use entry::{Change, CommitResult, Entry};
 pub use error::{ErrorCode, KmsError};
 pub use key::{Grant, Key, Party, Role};
 pub use key_set::{
-    KeyState, MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, SYMMETRIC_DEFAULT, Version,
+    KeyState, KeyUsage, MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, SYMMETRIC_DEFAULT, Version,
 };
 pub use ops::RequestChange;
 pub use ops::get_parameters_for_import::{lacks_wrapping_key, wrapping_key_needed};

@@ -12,10 +12,10 @@ const EMPTY = {
 
 /** The changes from what a region said of a key to what it says; `before` is missing for a new one. */
 export function changes(before, after) {
-  const { author, external, enabled, state, spec } = after;
+  const { author, external, enabled, state } = after;
   const old = before ?? { ...EMPTY, author, enabled, state };
   const isMultiRegion = after.key.includes("/mrk-");
-  const kind = { external, isMultiRegion, spec: spec === "SYMMETRIC_DEFAULT" ? undefined : spec };
+  const kind = { external, isMultiRegion, ...specOf(after) };
   return [
     !before && (author ? { type: "CreateKey", ...kind } : { type: "joined" }),
     ...names(old.aliases ?? [], after.aliases ?? []),
@@ -26,6 +26,10 @@ export function changes(before, after) {
     ...encryption(old, after),
   ].filter(Boolean);
 }
+
+/** Nothing for a symmetric encryption key. */
+export const specOf = ({ spec, usage = "ENCRYPT_DECRYPT" }) =>
+  spec === "SYMMETRIC_DEFAULT" ? {} : { spec, usage };
 
 function names(old, now) {
   const added = now.filter((it) => !old.includes(it));
@@ -62,7 +66,8 @@ export const isDeleting = ({ state }) => /^Pending(Replica)?Deletion$/.test(stat
 
 function usability(old, now) {
   if (isDeleting(old) !== isDeleting(now)) {
-    return { type: isDeleting(now) ? "ScheduleKeyDeletion" : "CancelKeyDeletion" };
+    if (isDeleting(old)) return { type: "CancelKeyDeletion" };
+    return { type: "ScheduleKeyDeletion", days: now.days_until_deletion };
   }
   if (old.state === "Creating" && now.state !== "Creating") {
     return { type: "was made", state: now.state };

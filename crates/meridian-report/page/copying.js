@@ -1,21 +1,25 @@
 // What happened or can be done, as text to use elsewhere: for the aws and the meridian command, and
 // as a step of a scenario.
 
-import { profile } from "./faults.js";
-import { CALLS, input, numberOf, step } from "./operations.js";
+import { profileAfter } from "./faults.js";
+import { CALLS, daysOf, idOf, input, numberOf, step } from "./operations.js";
+import { sample } from "./samples.js";
 import { keyName } from "./words.js";
 import { argument, flow, span } from "./writing.js";
 
 /** What a refusal does not say of its call is left for the reader to fill in. */
 const UNSAID = { to: "REGION", alias: "alias/NAME", material: "MATERIAL" };
 
+/** Operations that take no `KeyId`. */
+const KEYLESS =
+  /^(List(Keys|Aliases|RetirableGrants)|GenerateRandom|ReEncrypt|UpdateAlias)$|CustomKeyStore/;
+
 /** A refused call as the call it was. */
 function called(it) {
   if (it.type !== "refused") return it;
-  return { ...UNSAID, ...it, id: idOf(it) ?? "KEY", type: it.operation };
+  const id = KEYLESS.test(it.operation) ? undefined : (idOf(it) ?? "KEY");
+  return { ...UNSAID, ...it, id, type: it.operation };
 }
-
-const idOf = ({ key, id }) => (key ? keyName(key) : id);
 
 /**
  * Every text that there is for something, by its name. It may take several calls. `endpoint` is that
@@ -27,12 +31,7 @@ export function copies(cluster, happening, endpoint) {
     "aws": (it) => !it.fault && awsCommand(cluster, it, endpoint),
     "meridian": (it) => (it.fault ? faultCommand : keyCommand(cluster))(it, endpoint),
     "curl": (it) => it.fault && faultRequest(it, endpoint),
-    "scenario step": (it) => {
-      const lags = it.fault && profileAfter(it);
-      if (lags) return `profile: ${lags}`;
-      const made = step(cluster, it);
-      return made && `- ${flow(made)}`;
-    },
+    "scenario step": (it) => `- ${flow(step(cluster, it))}`,
   };
   return Object.entries(ways).flatMap(([name, way]) => {
     const texts = calls.map(way);
@@ -51,39 +50,46 @@ function meridian(endpoint, ...words) {
 /** `--replica-region` for `ReplicaRegion`. */
 const dashed = (name) => name.replaceAll(/(?<!^)[A-Z]/g, "-$&").toLowerCase();
 
-function aws(endpoint, region, operation, given) {
+/** The account of a key, unless it is the one of everybody who names none. */
+function accountOf({ key }) {
+  const account = key?.split("/")[0];
+  return account === DEFAULT_ACCOUNT ? undefined : account;
+}
+
+function aws(endpoint, call, operation, given) {
   const options = Object.entries(given).flatMap(([name, value]) => {
-    if (value === false) return [];
+    if (value === false || value === undefined) return [];
     return value === true ? [`--${dashed(name)}`] : [`--${dashed(name)}`, argument(value)];
   });
   const at = endpoint ? ["--endpoint-url", endpoint] : [];
-  return ["aws kms", dashed(operation), "--region", region, ...options, ...at].join(" ");
+  const account = accountOf(call);
+  const by = account ? [`AWS_ACCESS_KEY_ID=${account} AWS_SECRET_ACCESS_KEY=test`] : [];
+  return [...by, "aws kms", dashed(operation), "--region", call.region, ...options, ...at].join(
+    " ",
+  );
 }
 
 const bytesOf = (cluster, { key, material }) =>
   `${keyName(key ?? "KEY").slice(0, 12)}-M${numberOf(cluster.keys.get(key), material)}.bin`;
 
 function awsCommand(cluster, it, endpoint) {
-  if (it.code && !CALLS[it.type]) {
-    return aws(endpoint, it.region, it.type, it.id === "KEY" ? {} : { KeyId: it.id });
-  }
-  const call = CALLS[it.type] ? it : { ...it, type: "DescribeKey" };
+  const call = it.code || CALLS[it.type] ? it : { ...it, type: "DescribeKey" };
   if (call.type === "ImportKeyMaterial") return awsImport(call, bytesOf(cluster, call), endpoint);
-  return aws(endpoint, call.region, call.type, input(call));
+  const data = sample(call.type, cluster.keys.get(call.key));
+  return aws(endpoint, call, call.type, { ...input(call), ...data });
 }
 
 /** The bytes are wrapped between two calls. */
 function awsImport(it, bytes, endpoint) {
-  const { region, isNew, expires } = it;
+  const { isNew, expires } = it;
   const KeyId = idOf(it);
-  const parameters = aws(endpoint, region, "GetParametersForImport", {
+  const parameters = aws(endpoint, it, "GetParametersForImport", {
     KeyId,
-    WrappingAlgorithm: "RSAES_OAEP_SHA_256",
-    WrappingKeySpec: "RSA_2048",
+    ...sample("GetParametersForImport"),
     Query: "[PublicKey,ImportToken]",
     Output: "text",
   });
-  const imported = aws(endpoint, region, "ImportKeyMaterial", {
+  const imported = aws(endpoint, it, "ImportKeyMaterial", {
     KeyId,
     ImportType: isNew ? "NEW_KEY_MATERIAL" : "EXISTING_KEY_MATERIAL",
     ExpirationModel: expires ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE",
@@ -103,11 +109,12 @@ function awsImport(it, bytes, endpoint) {
 
 /** The words after `meridian key`. Whatever else has happened to a key, `show` tells how it is. */
 const COMMANDS = {
-  CreateKey: ({ here, isMultiRegion, external }) => [
+  CreateKey: ({ here, isMultiRegion, external, spec, usage }) => [
     "create",
     here,
     isMultiRegion && "--multi-region",
     external && ["--origin", "external"],
+    spec && ["--spec", spec, "--usage", usage],
   ],
   CreateAlias: ({ id, here, alias }) => ["alias", id, alias, here],
   DeleteAlias: ({ id, here, alias }) => ["delete-alias", id, alias, here],
@@ -124,23 +131,16 @@ const COMMANDS = {
   RotateKeyOnDemand: ({ id }) => ["rotate", id],
   EnableKey: ({ id, here }) => ["enable", id, here],
   DisableKey: ({ id, here }) => ["disable", id, here],
-  ScheduleKeyDeletion: ({ id, here }) => ["delete", id, here, "--days", 7],
+  ScheduleKeyDeletion: (it) => ["delete", it.id, it.here, "--days", daysOf(it)],
   CancelKeyDeletion: ({ id, here }) => ["cancel-deletion", id, here],
 };
 
 const keyCommand = (cluster) => (it, endpoint) => {
-  // The command makes symmetric encryption keys only.
-  if (it.spec) return undefined;
   const given = { ...it, id: idOf(it), here: ["--region", it.region], bytes: bytesOf(cluster, it) };
-  const words = COMMANDS[it.type]?.(given) ?? ["show", given.id];
-  const [account] = it.key?.split("/") ?? [DEFAULT_ACCOUNT];
-  const by = account === DEFAULT_ACCOUNT ? [] : ["--account", account];
+  const words = COMMANDS[it.type]?.(given) ?? (given.id ? ["show", given.id] : ["list"]);
+  const by = accountOf(it) ? ["--account", accountOf(it)] : [];
   return meridian(endpoint, "key", ...words.flat(), ...by);
 };
-
-/** The profile that is set when a fault of a profile has begun or ended. */
-const profileAfter = ({ type, fault }) =>
-  profile(fault) && (type === "fault began" ? profile(fault) : "instant");
 
 /** Effects that say nothing but their name have a short command. */
 function faultCommand({ type, fault }, endpoint) {

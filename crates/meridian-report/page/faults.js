@@ -15,6 +15,10 @@ export function profile({ id }) {
   return PROFILES.find((it) => id.startsWith(`${it}-`) && /^\d+$/.test(id.slice(it.length + 1)));
 }
 
+/** The profile that is set when a fault of a profile has begun or ended. */
+export const profileAfter = ({ type, fault }) =>
+  profile(fault) && (type === "fault began" ? profile(fault) : "instant");
+
 /** A fault and its place: `us-east-1 – eu-west-1 cut`. */
 const name = ({ fault }) => `${placeWords(fault)} ${effectWords(fault)}`;
 

@@ -86,7 +86,7 @@ function near(list, ms, { before, after }) {
 }
 
 /** Faults as they begin and end; those of a profile are one. */
-function faultTurns({ faults }) {
+export function faultTurns({ faults }) {
   const turns = faults.flatMap((fault) => [
     { at_ms: fault.began_ms, type: "fault began", fault },
     ...(fault.ended_ms === null ? [] : [{ at_ms: fault.ended_ms, type: "fault ended", fault }]),

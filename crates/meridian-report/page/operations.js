@@ -1,7 +1,8 @@
 // What each call is given, by AWS's name of its operation, and its words in a scenario.
 
 import { keyAlias } from "./cluster_state.js";
-import { profile } from "./faults.js";
+import { profile, profileAfter } from "./faults.js";
+import { sample } from "./samples.js";
 import { keyName } from "./words.js";
 import { span } from "./writing.js";
 
@@ -9,7 +10,9 @@ import { span } from "./writing.js";
 const STILL_ACTIVE_FOR = "30s";
 
 const KEY = ({ id }) => ({ KeyId: id });
-const CIPHERTEXT = { with: () => ({ as: "ciphertext" }), step: "encrypt" };
+
+/** The waiting period of a deletion. No call can ask for a shorter one. */
+export const daysOf = ({ days }) => Math.max(7, days ?? 0);
 
 /**
  * What each operation is given: `input` for AWS, and `with` in a scenario beside the key, which has
@@ -17,16 +20,17 @@ const CIPHERTEXT = { with: () => ({ as: "ciphertext" }), step: "encrypt" };
  */
 export const CALLS = {
   CreateKey: {
-    input: ({ external, isMultiRegion, spec }) => ({
+    input: ({ external, isMultiRegion, spec, usage }) => ({
       Origin: external ? "EXTERNAL" : "AWS_KMS",
       MultiRegion: isMultiRegion ?? false,
-      // The events do not say what it is for.
-      ...(spec && { KeySpec: spec, KeyUsage: "USAGE" }),
+      ...(spec && { KeySpec: spec, KeyUsage: usage }),
     }),
     step: "create",
-    with: ({ external, isMultiRegion }) => ({
+    with: ({ external, isMultiRegion, spec, usage }) => ({
       origin: external ? "external" : "generated",
       multi_region: isMultiRegion ? undefined : false,
+      spec,
+      usage,
     }),
   },
   CreateAlias: {
@@ -62,18 +66,20 @@ export const CALLS = {
   EnableKey: { step: "enable" },
   DisableKey: { step: "disable" },
   ScheduleKeyDeletion: {
-    input: ({ id }) => ({ KeyId: id, PendingWindowInDays: 7 }),
+    input: (it) => ({ KeyId: it.id, PendingWindowInDays: daysOf(it) }),
     step: "schedule",
+    with: (it) => ({ days: daysOf(it) }),
   },
   CancelKeyDeletion: { step: "cancel" },
+  EnableKeyRotation: { step: "enable_rotation" },
+  DisableKeyRotation: { step: "disable_rotation" },
   DescribeKey: { step: "describe" },
-  Encrypt: { input: ({ id }) => ({ KeyId: id, Plaintext: "aGVsbG8=" }), ...CIPHERTEXT },
+  Encrypt: { step: "encrypt", with: () => ({ as: "ciphertext" }) },
   Decrypt: {
     input: ({ id }) => ({ KeyId: id, CiphertextBlob: "fileb://ciphertext.bin" }),
     step: "decrypt",
     with: () => ({ ciphertext: "ciphertext" }),
   },
-  GenerateDataKey: { input: ({ id }) => ({ KeyId: id, KeySpec: "AES_256" }), ...CIPHERTEXT },
 };
 
 /** By what a scenario sees that something has come about by itself. */
@@ -90,9 +96,12 @@ const SIGNS = {
 /** A step that waits for what regions do by themselves. */
 export const expecting = (holds) => ({ holds, within: "60s" });
 
+/** How a call names its key, if it names one. */
+export const idOf = ({ key, id }) => (key ? keyName(key) : id);
+
 /** What AWS gets for a call such as `{ type: "ReplicateKey", region, key, to }`. */
 export function input(call) {
-  return (CALLS[call.type].input ?? KEY)({ id: call.key && keyName(call.key), ...call });
+  return (CALLS[call.type]?.input ?? KEY)({ id: idOf(call), ...call });
 }
 
 /** The name of a key in a scenario. */
@@ -107,33 +116,35 @@ export function numberOf(life, material) {
 }
 
 /**
- * A call, a change or a fault as a step, if a scenario has words for it. A call that `waits` needs to
- * hear of its material first. What came about by itself is a step that looks at the key.
+ * A call, a change or a fault as a step. A call that `waits` needs to hear of its material first.
+ * What came about by itself is a step that looks at the key.
  */
 export function step(cluster, it, nameOf = label) {
   const { type, region, fault } = it;
-  // A scenario names a profile, and not in a step.
-  if (fault && profile(fault)) return undefined;
+  if (fault && profile(fault)) return { profile: profileAfter(it) };
   // Its beginning and its end are one step.
   if (fault) {
     const lasted = fault.ended_ms && span(Math.max(1, fault.ended_ms - fault.began_ms));
     return { for: lasted ?? STILL_ACTIVE_FOR, fault: fault.fault };
   }
   const life = cluster.keys.get(it.key);
-  const key = life ? nameOf(life) : type === "CreateKey" ? "new-key" : (it.id ?? keyName(it.key));
+  const key = life ? nameOf(life) : type === "CreateKey" ? "new-key" : idOf(it);
   const known = { ...it, number: numberOf(life, it.material) };
   // A scenario has numbers only for material that it imports.
   const isGenerated = life?.spans.some((spans) => spans[0].snapshot.external === false);
   if (SIGNS[type] && !(it.material && isGenerated))
     return expecting({ key, in: [region], ...SIGNS[type](known) });
   const call = CALLS[type];
-  if (!call) return it.code ? undefined : { show: key };
+  if (!call && !it.code) return { show: key };
+  const words = call
+    ? { key, ...call.with?.(known) }
+    : { operation: type, key, input: sample(type, life) };
   const state = type === "RotateKeyOnDemand" ? "PENDING_ROTATION" : undefined;
   const when = { key, in: [region], material: known.number, material_state: state };
   return {
     when: it.waits ? when : undefined,
     region,
-    call: { [call.step]: { key, ...call.with?.(known) } },
+    call: { [call?.step ?? "other"]: words },
     expect: it.code && { error: it.code },
   };
 }

@@ -39,6 +39,7 @@ const FILES: &[(&str, &str)] = files!(
     "promises.js"
     "prose.js"
     "refusals.js"
+    "samples.js"
     "scene.js"
     "sections.js"
     "shortcuts.js"

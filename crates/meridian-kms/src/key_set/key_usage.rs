@@ -47,7 +47,8 @@ impl KeyUsage {
     }
 
     /// True of the usage that a stored set without one has.
-    pub(crate) fn is_default(&self) -> bool {
+    /// Whether it is the usage of a key whose creator names none.
+    pub fn is_default(&self) -> bool {
         *self == KeyUsage::default()
     }
 }

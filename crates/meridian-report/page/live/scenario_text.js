@@ -1,9 +1,10 @@
 // A part of what happened, as the text of a scenario: the keys as they were, and then each call and
 // each fault at its time.
 
-import { changes } from "../changes.js";
+import { changes, specOf } from "../changes.js";
 import { faultsAt, keyAt } from "../cluster_state.js";
-import { profile } from "../faults.js";
+import { profile, profileAfter } from "../faults.js";
+import { faultTurns } from "../happenings.js";
 import { isAgreed } from "../material.js";
 import { expecting, label, numberOf, step } from "../operations.js";
 import { flow, span } from "../writing.js";
@@ -20,7 +21,8 @@ const SPREADS = /Replicate|Primary|Material|Rotate/;
 /** Everything that somebody did after one moment and until another. */
 export function scenarioText(cluster, fromMs, toMs) {
   const isThen = ({ at_ms }) => at_ms > fromMs && at_ms <= toMs;
-  const { lags, faults } = faultsOf(cluster, fromMs, toMs);
+  const lags = profileAt(cluster, fromMs);
+  const faults = [...faultsOf(cluster, fromMs, toMs), ...profileChanges(cluster).filter(isThen)];
   const done = [...cluster.changes.filter(isThen), ...faults].sort(
     (one, other) => one.at_ms - other.at_ms,
   );
@@ -28,13 +30,13 @@ export function scenarioText(cluster, fromMs, toMs) {
   const nameOf = names(lives);
   const there = lives.map((life) => asItWas(cluster, life, fromMs, nameOf)).filter(Boolean);
   const begun = there.flatMap(({ calls }) => calls.map((it) => step(cluster, it, nameOf)));
-  const steps = begun.filter((it) => it?.call);
+  const steps = begun.filter((it) => it.call);
   /** Keys whose other regions may not have heard of an earlier step. */
   const spreading = new Set(steps.length ? lives : []);
   let lastMs = fromMs;
   for (const it of done) {
     const made = step(cluster, it, nameOf);
-    if (!made?.call && !made?.fault) continue;
+    if (!made.call && !it.fault) continue;
     // The first step need not wait for somebody to begin.
     const pauseMs = steps.length ? it.at_ms - lastMs : 0;
     const delay = pauseMs >= PAUSE_MIN_MS ? span(pauseMs) : undefined;
@@ -60,18 +62,25 @@ export function scenarioText(cluster, fromMs, toMs) {
     .join("");
 }
 
-/** The profile, and the other faults that were there; none lasts longer than the scenario. */
+/** The faults that were there and belong to no profile; none lasts longer than the scenario. */
 function faultsOf({ faults }, fromMs, toMs) {
   const there = faults.filter((it) => it.began_ms <= toMs && (it.ended_ms ?? Infinity) > fromMs);
   const single = there.filter((it) => !profile(it));
-  return {
-    lags: there.map(profile).find(Boolean),
-    faults: single.map((fault) => {
-      const began_ms = Math.max(fault.began_ms, fromMs);
-      const ended_ms = Math.min(fault.ended_ms ?? toMs, toMs);
-      return { at_ms: began_ms, type: "fault began", fault: { ...fault, began_ms, ended_ms } };
-    }),
-  };
+  return single.map((fault) => {
+    const began_ms = Math.max(fault.began_ms, fromMs);
+    const ended_ms = Math.min(fault.ended_ms ?? toMs, toMs);
+    return { at_ms: began_ms, type: "fault began", fault: { ...fault, began_ms, ended_ms } };
+  });
+}
+
+const profileAt = (cluster, ms) => faultsAt(cluster, ms).map(profile).findLast(Boolean);
+
+/** A profile that ends because another one begins is no change of its own. */
+function profileChanges(cluster) {
+  return faultTurns(cluster).filter((it) => {
+    const [before, after] = [profileAt(cluster, it.at_ms - 1), profileAt(cluster, it.at_ms)];
+    return before !== after && profileAfter(it) === (after ?? "instant");
+  });
 }
 
 /** A short name for each key that no other one has. */
@@ -103,6 +112,7 @@ function asItWas(cluster, life, ms, nameOf) {
     replicas: places.length > 1 ? places.slice(1).map((it) => cluster.regions[it]) : undefined,
     aliases: aliases.length ? aliases : undefined,
     multi_region: life.key.includes("/mrk-") ? undefined : false,
+    ...specOf(snapshot),
     materials: snapshot.external ? used.map((it) => numberOf(life, it.id)) : undefined,
   };
   const calls = places.flatMap((place) => {

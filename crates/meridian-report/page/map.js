@@ -1,6 +1,6 @@
 // The regions and the links between them, as they are at a moment.
 
-import { drawn, element, show, table, update } from "./dom.js";
+import { drawn, element, show, table } from "./dom.js";
 import { layout, roomOf } from "./map_layout.js";
 import {
   linkItem,
@@ -33,6 +33,12 @@ export function regionMap({ press, hasTable = true } = {}) {
   /** Nothing is drawn before the browser has told it. */
   let width;
   let shown;
+  let told;
+
+  function tell(rows) {
+    if (told !== rows.join()) show(inWords, table(["On the map", "How it is"], rows));
+    told = rows.join();
+  }
 
   /** `known` may have the `nodes` by region, and the `key` whose state is shown. */
   function draw(cluster, ms, known = {}) {
@@ -70,7 +76,7 @@ export function regionMap({ press, hasTable = true } = {}) {
       regions.flatMap((it) => it.nodes),
       nodeShapes,
     );
-    if (hasTable) update(inWords, table(["On the map", "How it is"], rowsOf(regions, links)));
+    if (hasTable) tell(rowsOf(regions, links));
     show(
       below,
       unsaid(seen, press ? [] : links).map((it) => element("p", {}, it)),

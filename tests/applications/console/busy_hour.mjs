@@ -50,24 +50,27 @@ const happened = (second) => [calls(second), ...changes(second)];
 /** From `begin` to `now`, with the events of so many seconds. */
 function past(seconds, eventsOf) {
   const first = HOUR_S - seconds;
-  return text([
+  return [
     { type: "begin", began_ms: 0, at_ms: first * 1000, regions: [US, EU, AP] },
     ...Array.from({ length: seconds }, (_, at) => eventsOf(first + at + 1)).flat(),
     { type: "now", at_ms: HOUR_S * 1000 },
-  ]);
+  ];
 }
 
 /** Gives its endpoint. */
 export async function busyHour(realEndpoint) {
-  const [present, hour] = [past(KEYS, changes), past(HOUR_S, happened)];
+  const [present, hour] = [past(KEYS, changes), text(past(HOUR_S, happened))];
+  const real = await fetch(realEndpoint, { headers: { accept: "text/html" } });
+  const page = (await real.text()).replace(/(?<=id="data">)[^<]*/, JSON.stringify(present));
+  const pageHeaders = [...real.headers].filter(([name]) => name !== "content-length");
   const server = createServer((request, response) => {
     const { url, headers } = request;
-    if (!url.startsWith("/events")) {
+    if (url === "/") return response.writeHead(200, pageHeaders).end(page);
+    if (url !== "/events") {
       const pass = (it) => it.pipe(response.writeHead(it.statusCode, it.headers));
-      return get(realEndpoint + url, { headers }, pass);
+      return get(realEndpoint + url, { headers }, pass).on("error", () => response.destroy());
     }
     response.writeHead(200, { "content-type": "text/event-stream" });
-    if (url === "/events/now") return response.end(present);
     response.write(hour);
     let second = HOUR_S;
     const timer = setInterval(() => response.write(text(happened(++second))), 1000);

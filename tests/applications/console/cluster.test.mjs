@@ -9,6 +9,12 @@ import { AP, EU, US, client, kms } from "./client.mjs";
 
 const POLL_MS = 20;
 
+async function untilPresent(pattern) {
+  const signal = AbortSignal.timeout(20_000);
+  const present = async () => (await fetch(`${endpoint}/events/now`, { signal })).text();
+  while (!pattern.test(await present())) await sleep(POLL_MS);
+}
+
 /** A key in two regions that has an alias, and is the one that changed last. */
 async function sharedKey(alias) {
   const us = client(US);
@@ -17,10 +23,7 @@ async function sharedKey(alias) {
   await us.send(new kms.CreateAliasCommand({ AliasName: `alias/${alias}`, TargetKeyId: KeyId }));
   await us.send(new kms.ReplicateKeyCommand({ KeyId, ReplicaRegion: EU }));
   // What the cluster notices at once has no order.
-  const settled = new RegExp(`${KeyId}.*"reported":{"${EU}":\\["`);
-  const signal = AbortSignal.timeout(20_000);
-  const present = async () => (await fetch(`${endpoint}/events/now`, { signal })).text();
-  while (!settled.test(await present())) await sleep(POLL_MS);
+  await untilPresent(new RegExp(`${KeyId}.*"reported":{"${EU}":\\["`));
   return KeyId;
 }
 
@@ -199,6 +202,22 @@ test("the present is shown before the rest of the page and the past have come", 
   await past();
   await page.getByRole("row", { name: "disabled first" }).waitFor();
   assert.deepEqual(page.complaints, []);
+});
+
+test("a page whose second script does not arrive says so", async () => {
+  const page = await open();
+  await page.route("**/start.js", (route) => route.abort());
+  await page.reload();
+  await page.getByRole("alert").getByText("The rest of this page did not arrive").waitFor();
+});
+
+test("the page runs no script but its own, whatever a key says", async () => {
+  const Description = "</script><h1>intruder</h1><!--<script>";
+  await client(US).send(new kms.CreateKeyCommand({ Description }));
+  await untilPresent(/intruder/);
+  const page = await open();
+  assert.deepEqual(page.complaints, []);
+  await assert.rejects(page.addScriptTag({ content: "1" }), /Content Security Policy/);
 });
 
 /** Holds requests back until the function is called that it gives. */

@@ -51,6 +51,8 @@ export function consolePage(api, present) {
   /** The time of the cluster is the page's own, less this. */
   let ahead;
   let isConnected = true;
+  /** The first picture stays until there is as much to take its place. */
+  let isShown = false;
   /** Nobody could click something that goes away in between. */
   let isPressed = false;
 
@@ -66,13 +68,20 @@ export function consolePage(api, present) {
     update(top, headline(cluster, { look, now }, ms, isConnected));
     yield "key";
     update(key, keyView(cluster, chosen, ms, find));
+    yield "actions";
     actions.draw(cluster, chosen);
     yield "map";
     map.draw(cluster, ms, { key: chosen, now: look.at === undefined });
+    if (!isShown) {
+      yield "page";
+      document.body.replaceChildren(...elements);
+      isShown = true;
+    }
     if (cluster === present) return;
     yield* time.drawing(cluster, chosen);
     yield "events";
     events.draw(cluster);
+    yield "record";
     record.draw(cluster);
     if (!time.element.isConnected) show(past, time.element, record.element, events.element);
   }
@@ -111,9 +120,7 @@ export function consolePage(api, present) {
     known = cluster;
     hearTime(known.toMs);
     tellTimeOfDay(known.beganMs);
-    if (top.isConnected) return;
-    Array.from(drawing());
-    document.body.replaceChildren(...elements);
+    drawSoon();
   }
 
   if (present) turnTo(present);
@@ -133,7 +140,7 @@ export function consolePage(api, present) {
     },
     connected(is) {
       isConnected = is;
-      if (!is && !top.isConnected) {
+      if (!is && !known) {
         document.body.replaceChildren(element("h1", {}, verdict(known, 0, is).words));
       }
       drawSoon();

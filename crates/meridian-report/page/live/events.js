@@ -3,9 +3,10 @@
 const WAIT_MIN_MS = 200;
 const WAIT_MAX_MS = 3000;
 
-/** A long past is read in pieces of so many characters, and for so long at a time. */
-const PIECE = 8192;
-const BUSY_MAX_MS = 4;
+/** A long past is read in pieces of so many bytes, and for so long in each frame. */
+const PIECE = 4096;
+const BUSY_MAX_MS = 3;
+const REST_MS = 13;
 
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -19,7 +20,7 @@ export async function follow(open, onEvents, onState, signal) {
     onEvents(events);
     // A tab that nobody sees would be woken only once a second.
     if (performance.now() - rested < BUSY_MAX_MS || globalThis.document?.hidden) continue;
-    await pause(0);
+    await pause(REST_MS);
     rested = performance.now();
   }
 }
@@ -34,10 +35,12 @@ async function* batches(open, onState, signal) {
       onState("connected");
       waitMs = WAIT_MIN_MS;
       const parse = parser();
-      const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+      const reader = body.getReader();
+      const decoder = new TextDecoder();
       for (let part; !(part = await reader.read()).done;) {
         for (let at = 0; at < part.value.length; at += PIECE) {
-          const events = parse(part.value.slice(at, at + PIECE));
+          const piece = part.value.subarray(at, at + PIECE);
+          const events = parse(decoder.decode(piece, { stream: true }));
           lastId = events.at(-1)?.id ?? lastId;
           if (events.length > 0) yield events;
         }
@@ -68,7 +71,8 @@ export function parser() {
       data = [];
       return;
     }
-    const [, field, value] = /^([^:]*):? ?(.*)$/s.exec(line);
+    const [start, field] = /^([^:]*):? ?/.exec(line);
+    const value = line.slice(start.length);
     if (field === "id") id = value;
     if (field === "event") type = value;
     if (field === "data") data.push(value);

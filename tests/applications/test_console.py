@@ -47,8 +47,8 @@ def test_the_console_where_callers_have_to_prove_who_they_are(tmp_path: Path):
 
 
 @contextmanager
-def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, int]]:
-    """A process for each region. Gives the endpoint of the first, and the pid of the last."""
+def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, subprocess.Popen]]:
+    """A process for each region. Gives the endpoint of the first, and the last process."""
     with ExitStack() as taken:
         ports = [
             taken.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in ("", *regions)
@@ -66,6 +66,7 @@ def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, int]]:
                 *(binary(), "node", "--config", config, "--region", region, "--node-id", "1"),
                 *("--listen", "127.0.0.1:0", "--peer-listen", address),
                 *(("--front-door", door) if region == regions[0] else ()),
+                *("--data-dir", directory / region),
                 *("--cluster-secret-file", directory / "cluster.key"),
                 *("--root-key-file", directory / f"{region}.key"),
                 *("--node-certificate-file", directory / f"{region}-node-1.pem"),
@@ -76,7 +77,7 @@ def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, int]]:
         while not is_healthy(door):
             assert time.monotonic() < deadline, "the cluster is not healthy"
             time.sleep(POLL_S)
-        yield f"http://{door}", process.pid
+        yield f"http://{door}", process
 
 
 def is_healthy(address: str) -> bool:
@@ -88,8 +89,8 @@ def is_healthy(address: str) -> bool:
 
 
 def test_the_console_of_a_cluster_that_forbids_faults(tmp_path: Path):
-    with nodes(tmp_path, US, EU) as (endpoint, pid):
-        look("without_faults", MERIDIAN_ENDPOINT=endpoint, OTHER_PID=str(pid))
+    with nodes(tmp_path, US, EU) as (endpoint, other):
+        look("without_faults", MERIDIAN_ENDPOINT=endpoint, OTHER_PID=str(other.pid))
 
 
 def test_a_report_leads_from_a_broken_promise_to_its_cause(tmp_path: Path):

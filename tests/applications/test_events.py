@@ -1,0 +1,105 @@
+"""Who gets the events of a cluster, and what a reader gets who comes back."""
+
+import json
+import subprocess
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable
+from itertools import groupby
+from pathlib import Path
+
+import boto3
+import pytest
+from cluster import ACCOUNT, EU, START_S, US, Cluster, started
+from test_console import nodes
+from test_seed import write
+
+
+def get(url: str, **headers: str):
+    return urllib.request.urlopen(urllib.request.Request(url, headers=headers), timeout=START_S)
+
+
+def page_holds_events(cluster: Cluster, **headers: str) -> bool:
+    with get(cluster.endpoint, Accept="text/html", **headers) as page:
+        return b'"type":"begin"' in page.read()
+
+
+def test_a_site_whose_name_leads_to_this_machine_gets_no_events(tmp_path: Path):
+    with started(Cluster(tmp_path, (US,), 1)) as cluster:
+        assert page_holds_events(cluster)
+        assert not page_holds_events(cluster, Host="example.com")
+        for path in ("/events", "/events/now"):
+            with pytest.raises(urllib.error.HTTPError, match="403"):
+                get(cluster.endpoint + path, Host="example.com")
+        with pytest.raises(urllib.error.HTTPError, match="403"):
+            page_holds_events(cluster, Origin="http://localhost:1")
+
+
+def test_the_page_holds_no_events_where_readers_have_to_sign_in(tmp_path: Path):
+    user = {"name": "admin", "access_keys": [{"id": "AKIAADMIN", "secret": "admin-secret"}]}
+    accounts = [{"id": ACCOUNT, "users": [user]}]
+    seed = write(tmp_path, {"version": 1, "authorization": "enforced", "accounts": accounts})
+    with started(Cluster(tmp_path, (US,), 1, seed=seed)) as cluster:
+        assert not page_holds_events(cluster)
+
+
+def test_the_page_holds_no_events_where_readers_are_logged(tmp_path: Path):
+    flags = ("--audit", str(tmp_path / "audit.jsonl"))
+    with started(Cluster(tmp_path, (US,), 1, flags=flags)) as cluster:
+        assert not page_holds_events(cluster)
+
+
+class Reader:
+    """Connects anew for each thing that it waits for."""
+
+    def __init__(self, endpoint: str):
+        self.url = f"{endpoint}/events"
+        self.last_id = ""
+        self.events: list[dict] = []
+
+    def until(self, is_awaited: Callable[[dict], bool]) -> None:
+        deadline = time.monotonic() + START_S
+        with get(self.url, **{"Last-Event-ID": self.last_id}) as stream:
+            for line in stream:
+                assert time.monotonic() < deadline, self.events
+                field, _, value = line.decode().rstrip("\n").partition(": ")
+                if field == "id":
+                    self.last_id = value
+                elif field == "data":
+                    self.events.append(json.loads(value))
+                    if is_awaited(self.events[-1]):
+                        return
+        pytest.fail("the stream has ended")
+
+
+def description(event: dict) -> str | None:
+    return event["key"]["description"] if event["type"] == "saw" else None
+
+
+def test_a_reader_goes_on_after_another_region_has_started_again(tmp_path: Path):
+    with nodes(tmp_path, US, EU) as (endpoint, other):
+        session = boto3.Session("test", "test", region_name=EU)
+        kms = session.client("kms", endpoint_url=endpoint)
+        reader = Reader(endpoint)
+        reader.until(lambda it: it["type"] == "now")
+        key = kms.create_key(Description="first")["KeyMetadata"]["KeyId"]
+        reader.until(description)
+        kms.update_key_description(KeyId=key, Description="second")
+        reader.until(description)
+
+        other.kill()
+        reader.until(lambda it: it.get("answers") is False)
+        other.wait()
+        with subprocess.Popen(other.args, stderr=subprocess.DEVNULL) as again:
+            try:
+                reader.until(description)
+                kms.update_key_description(KeyId=key, Description="third")
+                reader.until(lambda it: description(it) == "third")
+            finally:
+                again.terminate()
+
+    # The new process says how the key is, which the reader knows already, but not how it was.
+    told = filter(None, map(description, reader.events))
+    assert [text for text, _ in groupby(told)] == ["first", "second", "third"]
+    assert [it["type"] for it in reader.events].count("begin") == 1

@@ -41,6 +41,18 @@ impl Bindings {
             (Call::CreateAlias { alias, key }, _) => {
                 self.aliases.insert(alias.clone(), key.clone());
             }
+            (
+                Call::Other {
+                    key: Some(key),
+                    input,
+                    ..
+                },
+                _,
+            ) => {
+                let alias = input.get("AliasName").and_then(|it| it.as_str());
+                self.aliases
+                    .extend(alias.map(|it| (it.to_owned(), key.clone())));
+            }
             (Call::Import { material, .. }, Response::ImportKeyMaterial(response)) => {
                 let id = response.key_material_id.as_deref();
                 if let Some((key, id)) = key.zip(id.and_then(|id| id.parse().ok())) {

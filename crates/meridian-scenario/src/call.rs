@@ -156,7 +156,7 @@ pub enum Call {
     Other {
         /// AWS's name of it, such as `Sign`.
         operation: String,
-        /// The key that it gets as `KeyId`; none when left out.
+        /// The key that it gets as `KeyId`, `TargetKeyId` or `DestinationKeyId`; none when left out.
         #[serde(default)]
         key: Option<String>,
         /// The rest of the request, as AWS's JSON has it.

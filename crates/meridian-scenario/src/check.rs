@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use meridian_kms::RegionName;
 
+use crate::import::takes_32_bytes;
 use crate::names::Names;
 use crate::scenario::{ExpectedVerdict, Origin, Scenario};
 
@@ -143,6 +144,10 @@ impl<'a> Check<'a> {
             }
             if key.origin == Origin::Generated && !key.materials.is_empty() {
                 let what = "materials are imported, which needs the origin external";
+                self.wrong(&["materials"], what);
+            }
+            if !key.materials.is_empty() && !takes_32_bytes(key.spec.as_deref()) {
+                let what = "a material is 32 bytes, which a key of this spec cannot take";
                 self.wrong(&["materials"], what);
             }
         }

@@ -7,6 +7,14 @@ use meridian_proto::v1::{
     GetParametersForImportRequest, GetParametersForImportResponse, ImportKeyMaterialRequest,
 };
 
+/// Whether the material of a key with this `KeySpec` can be 32 bytes long.
+pub fn takes_32_bytes(spec: Option<&str>) -> bool {
+    matches!(
+        spec,
+        None | Some("SYMMETRIC_DEFAULT" | "HMAC_224" | "HMAC_256")
+    )
+}
+
 /// The smallest wrapping key is enough on the way to a simulation.
 const WRAPPING_KEY: WrappingKeySpec = WrappingKeySpec::Rsa2048;
 

@@ -30,7 +30,12 @@ pub(crate) fn other_request(
     let operation = Operation::from_name(name);
     let operation = operation.ok_or_else(|| format!("{name:?} is no operation, such as Sign"))?;
     let mut input = input.clone();
-    input.extend(key_id.map(|id| ("KeyId".into(), id.into())));
+    let key_field = match operation {
+        Operation::CreateAlias | Operation::UpdateAlias => "TargetKeyId",
+        Operation::ReEncrypt => "DestinationKeyId",
+        _ => "KeyId",
+    };
+    input.extend(key_id.map(|id| (key_field.into(), id.into())));
     let text = Value::Object(input).to_string();
     let json = serde_json::from_str(&text).map_err(|why| why.to_string())?;
     Request::decode_json(operation, &json)

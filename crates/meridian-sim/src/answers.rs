@@ -182,6 +182,8 @@ impl World {
             Response::Encrypt(response) => {
                 if let (Some(key), Some(blob), Request::Encrypt(request)) =
                     (planned.key, response.ciphertext_blob, &planned.request)
+                    // Clients decrypt what is kept without a context.
+                    && request.encryption_context.is_empty()
                 {
                     self.log.bytes(&blob);
                     let known_keys = &mut self.clients.known_keys;

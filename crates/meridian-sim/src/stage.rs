@@ -180,7 +180,7 @@ impl World {
                 if act.judged {
                     self.succeeded(call, &act.waiting, response, &served.staleness);
                 }
-                if token.is_some() {
+                if token.is_some() && matches!(act.call, Call::Import { .. }) {
                     return self.act(act.due, act.waiting.place, act.call, token);
                 }
                 CallEnd::Ok(answer)

@@ -325,3 +325,32 @@ timeline:
     assert!(calmed.is_met(), "{:#?}", calmed.unmet);
     assert!(!outcome(&story("aws-worst"), 1).is_met());
 }
+
+#[test]
+fn calls_without_a_short_form_end_and_mislead_nobody() {
+    let story = "\
+timeline:
+  - region: us-east-1
+    call:
+      other:
+        operation: GetParametersForImport
+        key: orders
+        input: {WrappingAlgorithm: RSAES_OAEP_SHA_256, WrappingKeySpec: RSA_2048}
+  - region: eu-west-1
+    call: {other: {operation: Encrypt, key: plain, input: {Plaintext: aGk=, EncryptionContext: {a: b}}}}
+  - {region: eu-west-1, call: {create: {key: next, origin: generated}}}
+  - {region: eu-west-1, call: {create_alias: {alias: alias/a, key: plain}}}
+  - {region: eu-west-1, call: {other: {operation: UpdateAlias, key: next, input: {AliasName: alias/a}}}}
+  - {region: eu-west-1, call: {disable: {key: next}}}
+  - {region: eu-west-1, call: {describe: {key: alias/a}}, expect: {answer: {key_state: Disabled}}}
+";
+    let outcome = outcome(story, 1);
+    assert!(outcome.is_met(), "{:#?}", outcome.unmet);
+}
+
+#[test]
+fn a_custom_key_store_is_not_simulated() {
+    let story = "timeline: [{region: us-east-1, call: {other: {operation: CreateCustomKeyStore}}}]";
+    let refusal = perform(&scenario(story), &RunOptions::default()).err();
+    assert!(refusal.is_some_and(|it| it.to_string().contains("take a live cluster")));
+}

@@ -47,7 +47,6 @@ impl KeyUsage {
     }
 
     /// True of the usage that a stored set without one has.
-    /// Whether it is the usage of a key whose creator names none.
     pub fn is_default(&self) -> bool {
         *self == KeyUsage::default()
     }

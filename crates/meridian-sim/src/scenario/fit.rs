@@ -17,6 +17,9 @@ pub enum Refusal {
          take a live cluster"
     )]
     NodeLink { step: String },
+    /// A call that needs more than regions.
+    #[error("step {step}: custom key stores are not simulated; take a live cluster")]
+    KeyStore { step: String },
     /// A fault that cannot be.
     #[error("step {step}: {what}")]
     Fault {
@@ -42,6 +45,12 @@ pub(super) fn check(scenario: &Scenario) -> Result<(), Refusal> {
     }
     let nodes = nodes(scenario);
     for step in &scenario.timeline {
+        if let Action::Call { call, .. } = &step.action
+            && call.operation() == "CreateCustomKeyStore"
+        {
+            let step = step.name.clone();
+            return Err(Refusal::KeyStore { step });
+        }
         let Action::Fault { fault, .. } = &step.action else {
             continue;
         };

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest};
+use meridian_scenario::import::takes_32_bytes;
 
 use super::spread::{self, Spread};
 use crate::client::{Cluster, Region};
@@ -124,11 +125,7 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
             "add --material random, or --material FILE with 32 bytes",
         ));
     }
-    let takes_32_bytes = matches!(
-        args.spec.as_deref(),
-        None | Some("SYMMETRIC_DEFAULT" | "HMAC_256")
-    );
-    if args.material.is_some() && !takes_32_bytes {
+    if args.material.is_some() && !takes_32_bytes(args.spec.as_deref()) {
         return Err(advice(
             "--material is 32 bytes, which a key of this spec cannot take",
             "leave --material out, and import with `aws kms import-key-material`",

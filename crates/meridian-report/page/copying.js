@@ -10,9 +10,8 @@ import { argument, flow, span } from "./writing.js";
 /** What a refusal does not say of its call is left for the reader to fill in. */
 const UNSAID = { to: "REGION", alias: "alias/NAME", material: "MATERIAL" };
 
-/** Operations that take no `KeyId`. */
-const KEYLESS =
-  /^(List(Keys|Aliases|RetirableGrants)|GenerateRandom|ReEncrypt|UpdateAlias)$|CustomKeyStore/;
+/** Operations that name no key. */
+const KEYLESS = /^(List(Keys|Aliases|RetirableGrants)|GenerateRandom)$|CustomKeyStore/;
 
 /** A refused call as the call it was. */
 function called(it) {
@@ -59,7 +58,8 @@ function accountOf({ key }) {
 function aws(endpoint, call, operation, given) {
   const options = Object.entries(given).flatMap(([name, value]) => {
     if (value === false || value === undefined) return [];
-    return value === true ? [`--${dashed(name)}`] : [`--${dashed(name)}`, argument(value)];
+    const text = Array.isArray(value) ? JSON.stringify(value) : value;
+    return value === true ? [`--${dashed(name)}`] : [`--${dashed(name)}`, argument(text)];
   });
   const at = endpoint ? ["--endpoint-url", endpoint] : [];
   const account = accountOf(call);

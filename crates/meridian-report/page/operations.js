@@ -9,7 +9,8 @@ import { span } from "./writing.js";
 /** Every fault of a scenario has to end. */
 const STILL_ACTIVE_FOR = "30s";
 
-const KEY = ({ id }) => ({ KeyId: id });
+const KEY_FIELDS = { ReEncrypt: "DestinationKeyId", UpdateAlias: "TargetKeyId" };
+const KEY = ({ id, type }) => ({ [KEY_FIELDS[type] ?? "KeyId"]: id });
 
 /** The waiting period of a deletion. No call can ask for a shorter one. */
 export const daysOf = ({ days }) => Math.max(7, days ?? 0);

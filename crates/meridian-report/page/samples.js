@@ -1,4 +1,5 @@
-// The events do not hold the data of calls. To repeat a call that was refused, any data will do.
+// The events do not hold the data of calls. To repeat a call that was refused, almost any data
+// will do. The rest is in capitals, for the reader to fill in.
 
 const DATA = "aGVsbG8=";
 
@@ -22,6 +23,11 @@ function mac(spec) {
 }
 
 const SAMPLES = {
+  CreateGrant: () => ({
+    GranteePrincipal: "arn:aws:iam::111122223333:root",
+    Operations: ["DescribeKey"],
+  }),
+  DeriveSharedSecret: () => ({ KeyAgreementAlgorithm: "ECDH", PublicKey: "PUBLIC_KEY" }),
   Encrypt: () => ({ Plaintext: DATA }),
   GenerateDataKey: () => ({ KeySpec: "AES_256" }),
   GenerateDataKeyPair: () => ({ KeyPairSpec: "ECC_NIST_P256" }),
@@ -30,12 +36,20 @@ const SAMPLES = {
     WrappingAlgorithm: "RSAES_OAEP_SHA_256",
     WrappingKeySpec: "RSA_2048",
   }),
+  PutKeyPolicy: () => ({ Policy: "POLICY" }),
+  ReEncrypt: () => ({ CiphertextBlob: "CIPHERTEXT" }),
+  RetireGrant: () => ({ GrantId: "GRANT" }),
+  RevokeGrant: () => ({ GrantId: "GRANT" }),
   Sign: signing,
+  TagResource: () => ({ Tags: [{ TagKey: "NAME", TagValue: "VALUE" }] }),
+  UntagResource: () => ({ TagKeys: ["NAME"] }),
+  UpdateAlias: () => ({ AliasName: "alias/NAME" }),
+  UpdateKeyDescription: () => ({ Description: "DESCRIPTION" }),
   Verify: (spec) => ({ ...signing(spec), Signature: DATA }),
   VerifyMac: (spec) => ({ ...mac(spec), Mac: DATA }),
 };
 
-/** What an operation needs beside this key, if it works on data. */
+/** What an operation needs beside this key, if anything. */
 export function sample(operation, life) {
   const spec = life?.spans.find(Boolean)[0].snapshot.spec ?? "";
   return SAMPLES[operation.replace("WithoutPlaintext", "")]?.(spec);

@@ -80,7 +80,7 @@ test("as aws commands", () => pasteLife("aws"));
 for (const [KeySpec, KeyUsage, ...operations] of [
   ["ECC_NIST_P384", "SIGN_VERIFY", "Sign", "Verify"],
   ["HMAC_512", "GENERATE_VERIFY_MAC", "GenerateMac", "VerifyMac"],
-  ["SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT", "GenerateDataKeyPairWithoutPlaintext"],
+  ["SYMMETRIC_DEFAULT", "ENCRYPT_DECRYPT", "GenerateDataKeyPairWithoutPlaintext", "CreateGrant"],
 ]) {
   test(`a refused ${operations[0]} of another account is refused again`, async () => {
     const account = "444455556666";

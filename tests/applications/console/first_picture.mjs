@@ -7,12 +7,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Cluster } from "../../../clients/javascript/index.js";
-import { busyHour } from "./busy_hour.mjs";
 import { executablePath } from "./chromium.mjs";
 import { EU, US, client, kms } from "./client.mjs";
 
@@ -39,17 +39,26 @@ const ask = (method, params, sessionId) =>
     browser.stdio[3].write(`${JSON.stringify({ id, method, params, sessionId })}\0`);
   });
 
-/** The console shows nothing before it knows the cluster, so its first paint is its first picture. */
+/** Runs in the page. The console shows nothing before it knows the cluster. */
+function paints() {
+  const elements = new PerformanceObserver(() => {});
+  elements.observe({ type: "element", buffered: true });
+  return {
+    "first picture": performance.getEntriesByName("first-contentful-paint")[0]?.startTime,
+    "table of the key": elements.takeRecords()[0]?.startTime,
+  };
+}
+
 async function paintedMs(url) {
   const { targetId } = await ask("Target.createTarget", { url: "about:blank" });
   const { sessionId } = await ask("Target.attachToTarget", { targetId, flatten: true });
   await sleep(SETTLES_MS);
   await ask("Page.navigate", { url }, sessionId);
   await sleep(SETTLES_MS / 2);
-  const expression = 'performance.getEntriesByName("first-contentful-paint")[0].startTime';
-  const { result } = await ask("Runtime.evaluate", { expression }, sessionId);
+  const expression = `(${paints})()`;
+  const { result } = await ask("Runtime.evaluate", { expression, returnByValue: true }, sessionId);
   await ask("Target.closeTarget", { targetId });
-  return result.value ?? Infinity;
+  return result.value;
 }
 
 const cluster = await Cluster.start();
@@ -58,18 +67,21 @@ for (let key = 0; key < KEYS; key++) {
   const { KeyMetadata } = await us.send(new kms.CreateKeyCommand({ MultiRegion: true }));
   await us.send(new kms.ReplicateKeyCommand({ KeyId: KeyMetadata.KeyId, ReplicaRegion: EU }));
 }
+const plain = createServer((_, response) => response.end("Meridian")).listen(0, "127.0.0.1");
+await once(plain, "listening");
 const sides = [
   ["the console", cluster.endpoint],
-  ["after a busy hour", await busyHour(cluster.endpoint)],
-  ["a few lines of text", `${cluster.endpoint}/health`],
+  ["a line of plain text", `http://127.0.0.1:${plain.address().port}`],
   ...process.argv.slice(2).map((url) => [url, url]),
 ].map(([what, url]) => ({ what, url, times: [] }));
 for (let time = 0; time < TIMES; time++) {
   for (const { url, times } of sides) times.push(await paintedMs(url));
 }
 for (const { what, times } of sides) {
-  times.sort((one, other) => one - other);
-  console.log(`${what}: median ${times[TIMES >> 1]} ms, from ${times[0]} to ${times.at(-1)}`);
+  for (const part of new Set(times.flatMap(Object.keys))) {
+    const ms = times.map((it) => it[part] ?? Infinity).sort((one, other) => one - other);
+    console.log(`${what}, ${part}: median ${ms[TIMES >> 1]} ms, from ${ms[0]} to ${ms.at(-1)}`);
+  }
 }
 ask("Browser.close");
 await Promise.all([once(browser, "exit"), cluster.stop()]);

@@ -25,9 +25,9 @@ const STEP_MS = 1000;
 
 /**
  * Functions that take events and the state of the connection. Until the events have told everything
- * until now, the page shows the `present`, if that is known.
+ * until now, the page shows the `present`, if that is known. `signal` ends all drawing.
  */
-export function consolePage(api, present) {
+export function consolePage(api, present, signal) {
   let known;
   /** What the events have told since `begin`, as long as they have not come to `now`. */
   let coming;
@@ -56,7 +56,7 @@ export function consolePage(api, present) {
   /** Nobody could click something that goes away in between. */
   let isPressed = false;
 
-  const drawSoon = inFrames(drawing, () => !known || isPressed);
+  const drawSoon = inFrames(drawing, () => !known || isPressed || signal.aborted);
 
   function* drawing() {
     const cluster = known;

@@ -1,8 +1,8 @@
-// Draws the first picture with as little script as it takes. Everything that can be pressed, and the
-// past, are loaded once it is on the screen.
+// Draws the present with as little script as it takes: first the map, then one key. Everything that
+// can be pressed, and the past, are loaded after that.
 
 import { shownKey } from "../cluster_state.js";
-import { element, held } from "../dom.js";
+import { element, held, show } from "../dom.js";
 import { beside, keyView } from "../key_view.js";
 import { parsed } from "../look.js";
 import { regionMap } from "../map.js";
@@ -10,17 +10,21 @@ import { tellTimeOfDay } from "../words.js";
 import { headline } from "./headline.js";
 import { presentOf } from "./present.js";
 
-function firstPicture(known) {
+async function draw(known) {
   const look = parsed(location.hash.slice(1));
   const key = shownKey(known, look);
   const map = regionMap({ hasTable: false });
   tellTimeOfDay(known.beganMs);
   map.draw(known, known.toMs, { key });
-  const table = element("section", { class: "key" }, keyView(known, key, known.toMs));
-  return [
+  const table = element("section", { class: "key" });
+  document.body.append(
     element("header", {}, headline(known, { look }, known.toMs, true)),
     element("main", { "aria-busy": "true" }, beside(map.element, table)),
-  ];
+  );
+  await painted();
+  show(table, keyView(known, key, known.toMs));
+  // The browser tells the benchmark when this is on the screen.
+  table.firstChild.setAttribute("elementtiming", "key");
 }
 
 /** Not every browser tells when it has painted, and a tab in the background does not paint. */
@@ -46,7 +50,5 @@ function loadTheRest() {
 /** What the first picture shows, if there is one. */
 export const first = presentOf(held());
 
-if (first) {
-  document.body.append(...firstPicture(first));
-  painted().then(loadTheRest);
-} else loadTheRest();
+if (first) draw(first).then(loadTheRest);
+else loadTheRest();

@@ -26,7 +26,7 @@ async function begin(who, present) {
   const open = (signal, last) => api.open("/events", signal, last);
   follow(open, (events) => page.take(events), state, stop.signal);
   // The first events are on their way while it is made.
-  const page = consolePage(api, present);
+  const page = consolePage(api, present, stop.signal);
 }
 
 begin(credentials(), first);

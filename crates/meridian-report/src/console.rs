@@ -29,9 +29,8 @@ impl Console {
     /// `present` is a JSON list of the events that say how everything is. If it is empty, the page
     /// asks for them.
     pub fn html(&self, present: &str) -> String {
-        let icon = r#"<link rel="icon" href="/console/icon.svg">"#;
         let instead = "The meridian command does the same.";
-        self.document.html(icon, instead, present)
+        self.document.html("", instead, present)
     }
 
     /// The page runs its own scripts, and speaks to nobody but the port that it came from.

@@ -20,6 +20,8 @@ pub fn router(events: EventStream) -> Router {
     Router::new()
         .route(HOME, get(page))
         .route("/console/{file}", get(file))
+        // The page names its icon later: drawing it would delay the first picture.
+        .route("/favicon.ico", get(StatusCode::NO_CONTENT))
         .with_state(events)
 }
 

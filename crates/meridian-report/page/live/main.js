@@ -21,22 +21,15 @@ async function draw(known) {
     element("header", {}, headline(known, { look }, known.toMs, true)),
     element("main", { "aria-busy": "true" }, beside(map.element, table)),
   );
-  await painted();
+  // The first of these frames paints the map.
+  await frame().then(frame);
   show(table, keyView(known, key, known.toMs));
   // The browser tells the benchmark when this is on the screen.
   table.firstChild.setAttribute("elementtiming", "key");
+  await frame();
 }
 
-/** Not every browser tells when it has painted, and a tab in the background does not paint. */
-const PAINTED_WITHIN_MS = 150;
-
-function painted() {
-  return new Promise((resolve) => {
-    const heard = (entries) => entries.getEntriesByName("first-contentful-paint")[0] && resolve();
-    new PerformanceObserver(heard).observe({ type: "paint", buffered: true });
-    setTimeout(resolve, PAINTED_WITHIN_MS);
-  });
-}
+const frame = () => new Promise(requestAnimationFrame);
 
 function loadTheRest() {
   const script = element("script", { src: "/console/start.js" });

@@ -1,5 +1,6 @@
 // Starts the page of a running cluster, and asks who somebody is if the cluster wants to know.
 
+import { element } from "../dom.js";
 import { cluster } from "./cluster.js";
 import { consolePage } from "./console_page.js";
 import { follow, parser } from "./events.js";
@@ -29,4 +30,5 @@ async function begin(who, present) {
   const page = consolePage(api, present, stop.signal);
 }
 
+document.head.append(element("link", { rel: "icon", href: "/console/icon.svg" }));
 begin(credentials(), first);

@@ -14,6 +14,8 @@ export function nothing(regions = []) {
     learned: 0,
     /** When it began, in milliseconds since 1970; a recorded run does not say. */
     beganMs: undefined,
+    /** The events do not say; a page knows it if somebody had to sign in. */
+    checksSignatures: false,
     fromMs: 0,
     toMs: 0,
     keys: new Map(),

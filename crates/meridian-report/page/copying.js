@@ -62,18 +62,18 @@ function aws(endpoint, call, operation, given) {
     return value === true ? [`--${dashed(name)}`] : [`--${dashed(name)}`, argument(text)];
   });
   const at = endpoint ? ["--endpoint-url", endpoint] : [];
-  const account = accountOf(call);
+  const { region, account } = call;
   const by = account ? [`AWS_ACCESS_KEY_ID=${account} AWS_SECRET_ACCESS_KEY=test`] : [];
-  return [...by, "aws kms", dashed(operation), "--region", call.region, ...options, ...at].join(
-    " ",
-  );
+  return [...by, "aws kms", dashed(operation), "--region", region, ...options, ...at].join(" ");
 }
 
 const bytesOf = (cluster, { key, material }) =>
   `${keyName(key ?? "KEY").slice(0, 12)}-M${numberOf(cluster.keys.get(key), material)}.bin`;
 
 function awsCommand(cluster, it, endpoint) {
-  const call = it.code || CALLS[it.type] ? it : { ...it, type: "DescribeKey" };
+  const type = it.code || CALLS[it.type] ? it.type : "DescribeKey";
+  // Where signatures are checked, only the reader's own access key will do.
+  const call = { ...it, type, account: !cluster.checksSignatures && accountOf(it) };
   if (call.type === "ImportKeyMaterial") return awsImport(call, bytesOf(cluster, call), endpoint);
   const data = sample(call.type, cluster.keys.get(call.key));
   return aws(endpoint, call, call.type, { ...input(call), ...data });

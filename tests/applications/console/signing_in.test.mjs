@@ -39,6 +39,12 @@ test("what the key may not do is refused in words", async () => {
   await page.getByLabel("Name").fill("mine");
   await page.getByRole("button", { name: "Create" }).click();
   await page.getByRole("heading", { name: /^mine/ }).waitFor();
+  await page.getByText("All actions").click();
+  await page.getByLabel("Show the commands instead").check();
+  await page.getByRole("button", { name: /^Disable.*us-east-1/ }).click();
+  await page.getByRole("button", { name: "Copy as aws" }).click();
+  // It leaves the credentials to whoever pastes it.
+  await page.getByText(/^aws kms disable-key/).waitFor();
   assert.deepEqual(page.complaints, []);
 });
 

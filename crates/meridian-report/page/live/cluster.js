@@ -33,6 +33,7 @@ export function cluster({ credentials, endpoint = location.origin, fetch = globa
   }
 
   return {
+    isSignedIn: Boolean(credentials),
     /**
      * Calls an operation of AWS KMS in a region. Bytes are base64, and times are in seconds. Who has
      * not signed in can call as any account.

@@ -118,6 +118,7 @@ export function consolePage(api, present, signal) {
   function turnTo(cluster) {
     if (cluster.beganMs !== known?.beganMs) ahead = Infinity;
     known = cluster;
+    known.checksSignatures = api.isSignedIn;
     hearTime(known.toMs);
     tellTimeOfDay(known.beganMs);
     drawSoon();

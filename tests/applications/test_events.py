@@ -103,3 +103,5 @@ def test_a_reader_goes_on_after_another_region_has_started_again(tmp_path: Path)
     told = filter(None, map(description, reader.events))
     assert [text for text, _ in groupby(told)] == ["first", "second", "third"]
     assert [it["type"] for it in reader.events].count("begin") == 1
+    only = next(it for it in reader.events if it["type"] == "has_only")
+    assert only["keys"] == [reader.events[-1]["key"]["key"]]

@@ -51,7 +51,7 @@ const LEARN = {
     const last = spans.at(-1);
     const before = last?.to_ms === Infinity ? last.snapshot : undefined;
     // Another node of the region tells again what is known.
-    if (earlier && before && JSON.stringify(before) === JSON.stringify(key)) return;
+    if (earlier && before && timeless(before) === timeless(key)) return;
     life.changes += 1;
     life.changedMs = Math.max(life.changedMs, earlier ? 0 : at_ms);
     life.learned = cluster.learned;
@@ -70,6 +70,13 @@ const LEARN = {
     const spans = cluster.keys.get(key)?.spans[region];
     if (spans?.at(-1).to_ms === Infinity) note(cluster, { at_ms, region, key }, [{ type: "gone" }]);
     end(spans, at_ms);
+  },
+
+  has_only(cluster, { at_ms, region, keys }) {
+    const there = new Set(keys);
+    for (const key of cluster.keys.keys()) {
+      if (!there.has(key)) LEARN.gone(cluster, { at_ms, region, key });
+    }
   },
 
   contact(cluster, { at_ms, region, answers }) {
@@ -114,6 +121,9 @@ const LEARN = {
     while (cluster.refusals[0].at_ms < at_ms - KEPT_MS) cluster.refusals.shift();
   },
 };
+
+/** What a region says of a key, without what changes only because time passes. */
+const timeless = (snapshot) => JSON.stringify({ ...snapshot, days_until_deletion: undefined });
 
 function note({ changes, regions, beganMs }, { region, ...place }, found) {
   for (const it of found) {

@@ -18,8 +18,8 @@ use tonic::Status;
 use crate::clock::machine_now_ms;
 use crate::core::Core;
 use crate::events::all_events::{Source, sent_by};
-use crate::events::event::Event;
-use crate::events::recent_events::{Batch, RecentEvents, Since};
+use crate::events::event::{Event, LiveEvent};
+use crate::events::recent_events::{Batch, KEYS_MAX, RecentEvents, Since};
 use crate::peers::directory::Directory;
 use crate::start::all_regions::AllRegions;
 
@@ -106,8 +106,9 @@ impl Followed {
                 let mut answers = answers.into_inner();
                 while let Some(Ok(answer)) = answers.next().await {
                     let mut batch = batch(answer, self.began_ms);
-                    if keys && batch.begins && matches!(since, Since::Position(_)) {
-                        keep_newest(&mut batch, machine_now_ms() - self.began_ms);
+                    let is_after_gap = batch.begins && matches!(since, Since::Position(_));
+                    if let Some(region) = self.region().filter(|_| is_after_gap) {
+                        keep_newest(&mut batch, region, machine_now_ms() - self.began_ms);
                     }
                     since = Since::Position(batch.end);
                     batches.send(Some(batch)).await.ok()?;
@@ -193,19 +194,30 @@ fn batch(answer: WatchEventsResponse, began_here_ms: i64) -> Batch {
 }
 
 /// Another node tells its own past, of which the reader knows some part. It gets how each key is now.
-fn keep_newest(batch: &mut Batch, now_ms: i64) {
+fn keep_newest(batch: &mut Batch, region: usize, at_ms: i64) {
     let mut newest = BTreeMap::new();
     for (_, event) in batch.events.drain(..) {
         if let Event::Elsewhere(mut event) = event {
-            let key = event["key"].get("key").unwrap_or(&event["key"]).to_string();
-            event["at_ms"] = now_ms.into();
+            event["at_ms"] = at_ms.into();
             event["earlier"] = true.into();
-            newest.insert(key, event);
+            if let Some(key) = event["key"].get("key").unwrap_or(&event["key"]).as_str() {
+                newest.insert(key.to_owned(), event);
+            }
         }
     }
-    batch
-        .events
-        .extend(newest.into_values().map(|it| (None, Event::Elsewhere(it))));
+    // Of a region with more keys, some are not told.
+    if newest.len() < KEYS_MAX {
+        newest.retain(|_, event| event["type"] != "gone");
+        let keys = newest.keys().cloned().collect();
+        let only = LiveEvent::HasOnly {
+            at_ms,
+            region,
+            keys,
+        };
+        batch.events.push((None, only.into()));
+    }
+    let newest = newest.into_values().map(|it| (None, Event::Elsewhere(it)));
+    batch.events.extend(newest);
 }
 
 #[cfg(test)]
@@ -233,23 +245,32 @@ mod tests {
         }
     }
 
+    fn retold(past: impl IntoIterator<Item = Value>) -> Vec<Value> {
+        let mut batch = batch(WatchEventsResponse::default(), 0);
+        let past = past.into_iter().map(|it| (Some(1), Event::Elsewhere(it)));
+        batch.events.extend(past);
+        keep_newest(&mut batch, 2, 9);
+        batch.events.iter().map(|it| json!(it)).collect()
+    }
+
     #[test]
     fn of_the_past_of_another_node_only_the_end_is_told() {
         let past = [
             json!({"at_ms": 1, "key": {"key": "a", "state": "Enabled"}}),
             json!({"at_ms": 2, "key": {"key": "b", "state": "Enabled"}}),
             json!({"at_ms": 3, "key": {"key": "a", "state": "Disabled"}}),
-            json!({"at_ms": 4, "key": "b"}),
+            json!({"at_ms": 4, "type": "gone", "key": "b"}),
         ];
-        let mut batch = batch(WatchEventsResponse::default(), 0);
-        batch
-            .events
-            .extend(past.map(|it| (Some(1), Event::Elsewhere(it))));
-        keep_newest(&mut batch, 9);
-        let end = json!([
-            [null, {"at_ms": 9, "earlier": true, "key": {"key": "a", "state": "Disabled"}}],
-            [null, {"at_ms": 9, "earlier": true, "key": "b"}],
-        ]);
-        assert_eq!(json!(batch.events), end);
+        let end = [
+            json!([null, {"at_ms": 9, "type": "has_only", "region": 2, "keys": ["a"]}]),
+            json!([null, {"at_ms": 9, "earlier": true, "key": {"key": "a", "state": "Disabled"}}]),
+        ];
+        assert_eq!(retold(past), end);
+    }
+
+    #[test]
+    fn keys_that_may_have_been_left_out_are_not_called_gone() {
+        let told = retold((0..KEYS_MAX).map(|it| json!({"key": {"key": it.to_string()}})));
+        assert_eq!(told.len(), KEYS_MAX);
     }
 }

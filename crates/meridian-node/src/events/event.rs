@@ -47,6 +47,12 @@ pub enum LiveEvent {
         region: usize,
         answers: bool,
     },
+    /// After a gap in the events of a region: every other key is gone from it.
+    HasOnly {
+        at_ms: i64,
+        region: usize,
+        keys: Vec<String>,
+    },
     /// Calls that have ended, in sums.
     Calls {
         /// When the time ended that they ended in.

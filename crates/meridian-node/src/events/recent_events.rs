@@ -36,7 +36,7 @@ const REFUSED_MAX: u32 = 20;
 const CROWDED: usize = 1_000;
 
 /// How many keys of a region are told to somebody who begins to look.
-const KEYS_MAX: usize = 1_000;
+pub const KEYS_MAX: usize = 1_000;
 
 pub struct RecentEvents {
     began: Instant,

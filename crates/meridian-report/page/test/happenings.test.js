@@ -188,3 +188,9 @@ test("of what another node tells again, only the difference is news", () => {
   const known = cluster(again(50, {}), gone, again(60, { state: "Disabled", enabled: false }));
   assert.deepEqual(told(known), ["us-east-1 disabled orders"]);
 });
+
+test("a key that a region has lost while nobody heard of it is gone from there", () => {
+  const only = (region, keys) => ({ type: "has_only", at_ms: 50, region, keys });
+  const known = cluster(only(0, [snapshot({}).key]), only(1, []));
+  assert.deepEqual(told(known), ["orders is gone from eu-west-1"]);
+});

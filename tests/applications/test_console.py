@@ -34,6 +34,11 @@ def test_the_console_of_a_cluster(tmp_path: Path):
         look("cluster", MERIDIAN_ENDPOINT=cluster.endpoint)
 
 
+def test_a_first_visit(tmp_path: Path):
+    with started(Cluster(tmp_path, (US, EU, AP), nodes_per_region=3)) as cluster:
+        look("first_visit", MERIDIAN_ENDPOINT=cluster.endpoint)
+
+
 def test_the_console_where_callers_have_to_prove_who_they_are(tmp_path: Path):
     def user(name: str, *may: str) -> dict:
         keys = [{"id": f"AKIA{name.upper()}", "secret": f"{name}-secret"}]

@@ -58,7 +58,7 @@ pub use error::CallError;
 pub use front::{Cluster, Front, Scope};
 pub use kms::Kms;
 pub use machine_clock::machine_now_ms;
-pub use observer::Observer;
+pub use observer::{Observer, RefusedCall};
 pub use other_services::OtherServices;
 pub use port::{HOME, Port};
 pub use serve::serve;

@@ -25,22 +25,29 @@ pub trait Observer: Send + Sync {
         elapsed: Duration,
     );
 
-    /// The request that is about to be over is refused, for the reason that its client is told.
-    fn refused(
-        &self,
-        _region: &str,
-        _operation: &'static str,
-        _code: &'static str,
-        _message: &str,
-    ) {
-    }
+    /// The request that is about to be over is refused.
+    fn refused(&self, _call: &RefusedCall<'_>) {}
 }
+
+/// A request that is refused, with the reason that its client is told.
+pub struct RefusedCall<'a> {
+    pub region: &'a str,
+    pub operation: &'static str,
+    /// How a write names its key. Other requests are too quick to pay for a copy of it.
+    pub key_id: Option<&'a str>,
+    pub code: &'static str,
+    pub message: &'a str,
+}
+
+/// No ARN of a key is longer.
+const KEY_ID_BYTES_MAX: usize = 128;
 
 /// One request under way. Dropping it reports it, so that a request whose
 /// client has gone is seen too.
 pub(crate) struct Observation {
     observer: Arc<dyn Observer>,
     started: Instant,
+    key_id: Option<Box<str>>,
     pub(crate) region: Option<RegionName>,
     pub(crate) operation: &'static str,
     pub(crate) outcome: &'static str,
@@ -54,6 +61,7 @@ impl Observation {
         Observation {
             observer,
             started,
+            key_id: None,
             region: None,
             operation,
             outcome: "Cancelled",
@@ -63,6 +71,12 @@ impl Observation {
 
     /// The request is understood: its region, its caller and what it asks for.
     pub(crate) fn asks(&mut self, kms: &dyn Kms, caller: &Caller, request: &Request) {
+        if request.operation().is_write() {
+            let named = request.named_key();
+            self.key_id = named
+                .filter(|it| it.len() <= KEY_ID_BYTES_MAX)
+                .map(Box::from);
+        }
         if let (Some(trail), Some(region)) = (&mut self.trail, &self.region) {
             trail.asks(kms, region, caller, request);
         }
@@ -86,9 +100,13 @@ impl Observation {
     /// The request was refused.
     pub(crate) fn refused(&mut self, code: &'static str, message: Option<&str>) {
         self.outcome = code;
-        let region = self.region.as_ref().map_or("", RegionName::as_str);
-        let told = message.unwrap_or_default();
-        self.observer.refused(region, self.operation, code, told);
+        self.observer.refused(&RefusedCall {
+            region: self.region.as_ref().map_or("", RegionName::as_str),
+            operation: self.operation,
+            key_id: self.key_id.as_deref(),
+            code,
+            message: message.unwrap_or_default(),
+        });
         if let Some(trail) = &mut self.trail {
             trail.refused(message);
         }

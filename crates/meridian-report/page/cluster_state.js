@@ -72,6 +72,10 @@ const LEARN = {
     end(spans, at_ms);
   },
 
+  region_added(cluster, { name }) {
+    cluster.regions = [...cluster.regions, name];
+  },
+
   has_only(cluster, { at_ms, region, keys }) {
     const there = new Set(keys);
     for (const key of cluster.keys.keys()) {
@@ -115,9 +119,10 @@ const LEARN = {
     }
   },
 
-  refused(cluster, { at_ms, region, operation, code, message }) {
+  refused(cluster, { at_ms, region, operation, key_id, code, message }) {
+    const key = key_id && [...cluster.keys.keys()].find((it) => key_id.endsWith(keyName(it)));
     const where = cluster.regions[region];
-    insert(cluster.refusals, { at_ms, region: where, operation, code, cause: message });
+    insert(cluster.refusals, { at_ms, region: where, operation, key, code, cause: message });
     while (cluster.refusals[0].at_ms < at_ms - KEPT_MS) cluster.refusals.shift();
   },
 };
@@ -165,6 +170,8 @@ function spanOf(snapshot, from_ms, isOlder) {
     state: snapshot.state,
     primary: snapshot.author && !snapshot.handing_over_to,
     current: snapshot.materials.find((it) => it.state === "CURRENT")?.id ?? null,
+    /** New material that the region has heard of, and not imported. */
+    lacks: snapshot.materials.find((it) => it.state.startsWith("PENDING") && !it.held)?.id,
     rotating_to: snapshot.rotation?.[0] ?? null,
     snapshot,
   };

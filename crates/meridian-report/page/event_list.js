@@ -21,6 +21,12 @@ export function eventList(look, { endpoint } = {}) {
   let shown;
   let cluster;
   let chosenId;
+  let { before } = AROUND;
+
+  function showMore() {
+    before *= 2;
+    look.set({});
+  }
 
   function choose(it) {
     chosenId = idOf(it);
@@ -33,14 +39,16 @@ export function eventList(look, { endpoint } = {}) {
 
   function draw(known) {
     const { at, other } = look;
-    const looks = [known.learned, at, other, chosenId].join();
+    const looks = [known.learned, at, other, chosenId, before].join();
     if (known === cluster && looks === looked) return;
     cluster = known;
-    const found = happenings(cluster, at ?? Infinity, AROUND);
+    const found = happenings(cluster, at ?? Infinity, { ...AROUND, before: before + 1 });
+    const hasMore = found.filter((it) => it.at_ms <= (at ?? Infinity)).length > before;
+    if (hasMore) found.pop();
     const chosen = at === undefined ? undefined : pick(found, chosenId, at);
     const told = found.map((it) => [idOf(it), it === chosen, sentence(cluster, it)]);
-    const now = JSON.stringify([at, other, told]);
-    if (host.matches(":active")) return;
+    const now = JSON.stringify([at, other, told, hasMore]);
+    if (host.querySelector("table:active")) return;
     looked = looks;
     if (now === shown) return;
     shown = now;
@@ -51,6 +59,7 @@ export function eventList(look, { endpoint } = {}) {
       found.length
         ? table(["Time", "What happened"], rows)
         : element("p", { class: "soft" }, "Nothing has happened yet."),
+      hasMore && button("Show earlier ones", showMore, { id: "earlier", class: "link" }),
     );
   }
 
@@ -106,7 +115,10 @@ function comparison(cluster, at, other) {
   const rows = differences(cluster, from, to).map(({ region, changed }) => {
     const said = changed.slice(0, SAID_MAX);
     if (changed.length > SAID_MAX) said.push(`${changed.length - SAID_MAX} more changes`);
-    return [region, said.length ? said.map((it) => element("p", {}, it)) : "Nothing changed."];
+    return [
+      region,
+      said.length ? said.map((it) => element("p", {}, it)) : "The same at both moments.",
+    ];
   });
   const times = [from, to].map((ms) => moment(Math.round(ms)));
   return [

@@ -71,6 +71,8 @@ export function finder(look) {
       event.preventDefault();
       all[(all.indexOf(document.activeElement) + by + all.length) % all.length].focus();
     }
+    // Or Esc would only empty the field.
+    if (event.key === "Escape") input.value = "";
     if (event.key === "Enter" && document.activeElement === input) {
       // Or it would press the button that has opened this, too.
       event.preventDefault();

@@ -103,7 +103,8 @@ function together(refusals) {
   const groups = [];
   const open = new Map();
   for (const refusal of refusals) {
-    const kind = [refusal.region, refusal.operation, refusal.code, timeless(refusal.cause)].join();
+    const { region, operation, key, code, cause } = refusal;
+    const kind = [region, operation, key, code, timeless(cause)].join();
     const same = open.get(kind);
     if (same && refusal.at_ms - same.last_ms <= TOGETHER_MS) {
       Object.assign(same, { last_ms: refusal.at_ms, times: same.times + 1 });
@@ -174,21 +175,20 @@ export function causeOf(cluster, refusal) {
   const isHere = (it) => it.region === region && it.at_ms <= at_ms + NOTICED_MS;
   if (code === "NotFoundException") return causeOfAbsence(cluster, refusal);
   if (/not been imported for replicas|is pending rotation/.test(cause)) {
-    // AWS's words do not always name the key.
     const waits = ({ key, material }) =>
       cluster.keys.get(key).spans[place].some((span) => {
         const state = span.snapshot.materials.find((it) => it.id === material)?.state;
         return span.to_ms > at_ms && state?.startsWith("PENDING");
       });
-    const isImport = (it) => isHere(it) && it.isNew && it.key === (refusal.key ?? it.key);
+    const isImport = (it) => isHere(it) && it.isNew && it.key === refusal.key;
     return cluster.changes.findLast((it) => isImport(it) && waits(it));
   }
   const state = Object.keys(REFUSING).find((it) => REFUSING[it].test(cause));
   if (!state) return undefined;
   const lives = refusal.key ? [cluster.keys.get(refusal.key)] : [...cluster.keys.values()];
   const isThen = (it) => it.state === state && it.from_ms <= at_ms + NOTICED_MS && it.to_ms > at_ms;
-  const life = lives.find((it) => it?.spans[place]?.some(isThen));
-  if (!life) return undefined;
+  const [life, another] = lives.filter((it) => it?.spans[place]?.some(isThen));
+  if (!life || another) return undefined;
   const spans = life.spans[place];
   const before = spans.slice(0, spans.findIndex(isThen)).findLast((it) => it.state !== state);
   const isFirst = (it) => it.key === life.key && isHere(it) && it.at_ms >= (before?.to_ms ?? 0);

@@ -37,10 +37,32 @@ export function keyView(cluster, life, ms, find) {
       cluster.keys.size > 1 &&
         button(["other keys ", element("kbd", {}, "/")], find, { id: "find", class: "quiet" }),
     ),
-    table(["Region", ...cluster.regions], [states(spans), ...materials(life, spans)]),
+    keyTable(cluster.regions, life, spans),
     ...told.map((it) => element("p", { class: "why" }, it)),
     agreed && !told.length && element("p", { class: "soft" }, "All its regions say the same."),
+    !isOneState &&
+      !told.length &&
+      element("p", { class: "soft" }, "Each region has a key state of its own."),
   ];
+}
+
+/** With more regions than this, each one that has the key gets a row instead of a column. */
+const COLUMNS_MAX = 4;
+
+function keyTable(regions, life, spans) {
+  const known = matrix(life, spans);
+  const rows = [states(spans), ...materials(life, known)];
+  if (regions.length <= COLUMNS_MAX) return table(["Region", ...regions], rows);
+  const turned = regions.map((region, at) => [region, ...rows.map((row) => row[at + 1])]);
+  return element(
+    "div",
+    { class: "by-region" },
+    rows.slice(1).map(([material]) => element("p", {}, material)),
+    table(
+      ["Region", "Key state", ...known.map((it) => it.name)],
+      turned.filter((_, at) => spans[at]),
+    ),
+  );
 }
 
 function states(spans) {
@@ -55,8 +77,8 @@ function states(spans) {
   return ["Key state", ...spans.map((it) => [state(it)].flat().filter(Boolean))];
 }
 
-function materials(life, spans) {
-  return matrix(life, spans).map((row) => [
+function materials(life, known) {
+  return known.map((row) => [
     [
       element("b", { class: `material m${life.materials.indexOf(row.id) % 6}` }, row.name),
       element("code", { class: "soft", title: row.id }, short(row.id)),

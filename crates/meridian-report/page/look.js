@@ -4,6 +4,9 @@
 const MOMENTS = ["at", "other", "to"];
 const NUMBERS = [...MOMENTS, "length", "since"];
 
+/** Somebody looks at the newest moment, and goes on with it. */
+export const NOW = { at: undefined, other: undefined, to: undefined };
+
 /** A gesture is over after such a pause. */
 const REST_MS = 300;
 

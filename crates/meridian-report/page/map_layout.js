@@ -40,7 +40,7 @@ const ROW = 44;
 function columns(count, width) {
   const radius = 16;
   const rows = Math.ceil(count / 2);
-  const across = width / 2 - 116;
+  const across = Math.max(46, width / 2 - 132);
   const places = Array.from({ length: count }, (_, at) => {
     const isLeft = at < rows;
     const row = at % rows;

@@ -95,10 +95,9 @@ export function regionItem(
   { radius, width },
   nodes,
 ) {
-  const words = [...faulty, ...nodeWords(nodes ?? [], faulty)];
+  const words = wrongWith(nodes ?? [], faulty);
   const faults = words.slice(0, LINES_MAX);
-  if (words.length > LINES_MAX)
-    faults[LINES_MAX - 1] = `${words.length - LINES_MAX + 1} more faults`;
+  if (words.length > LINES_MAX) faults[LINES_MAX - 1] = `${words.length - LINES_MAX + 1} more`;
   const hue = key && (material < 0 ? " none" : ` m${material % 6}`);
   // Without nodes there is room for the material in the region itself.
   const inside = nodes?.length || !(material >= 0) ? undefined : `M${material + 1}`;
@@ -130,13 +129,15 @@ export function newsShapes({ x, y, radius }) {
   return drawn("circle", { cx: x, cy: y, r: radius });
 }
 
-/** What is wrong with the nodes of a region, as far as its faults do not say so. */
-function nodeWords(nodes, faulty) {
-  if (nodes.length && nodes.every((it) => !it.answers)) return faulty.length ? [] : ["no answer"];
+/** What is wrong with a region: its faults, and what they do not say of its nodes. */
+function wrongWith(nodes, faulty) {
+  if (nodes.length && nodes.every((it) => !it.answers))
+    return faulty.length ? faulty : ["no answer"];
   const isSaid = ({ number }) => faulty.some((it) => it.startsWith(`node ${number} `));
   const wrong = nodes.filter((it) => !isSaid(it) && (!it.answers || it.behind));
   return [
     ...(nodes.length && !nodes.some((it) => it.leads) ? ["no leader"] : []),
+    ...faulty,
     ...wrong.map((it) => `node ${it.number} ${it.answers ? `${it.behind} behind` : "silent"}`),
   ];
 }

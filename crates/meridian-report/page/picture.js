@@ -51,7 +51,8 @@ export function picture(name, moves) {
   function mark(marks) {
     const { axis } = shown;
     const within = marks.filter(({ ms }) => ms >= axis.fromMs && ms <= axis.toMs);
-    show(marked, ...within.map((it) => line(axis, `mark ${it.kind ?? ""}`, it)));
+    const side = ({ ms }) => (axis.share(ms) > 0.5 ? "last" : "");
+    show(marked, ...within.map((it) => line(axis, `mark ${it.kind ?? ""} ${side(it)}`, it)));
   }
 
   const stage = element("div", { class: "stage" }, drawn, note);

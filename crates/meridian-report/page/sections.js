@@ -84,23 +84,23 @@ export function sections(report) {
   ].filter(Boolean);
 }
 
-/** What the events of a run say, with the calls of the application. */
-function clusterOf({ regions, events, application, length_ms }) {
+/** What the events of a run say, with its calls. */
+function clusterOf({ regions, events, application, clients, length_ms }) {
   const cluster = nothing(regions);
   for (const event of events) learn(cluster, event);
   cluster.toMs = length_ms;
-  const calls = application?.calls;
-  if (calls?.lanes.length) {
+  const { calls, refusals } = application ?? clients;
+  if (application && calls.lanes.length) {
     // The wait for the regions to agree, after the application has ended, is not its own time.
     Object.assign(cluster, { fromMs: calls.from_ms, toMs: calls.to_ms });
-    for (const { region, operation, buckets } of calls.lanes) {
-      for (const { at_ms, ...became } of buckets) {
-        const span = { from_ms: at_ms, to_ms: at_ms + calls.bucket_ms };
-        addCalls(cluster.calls, region, operation, { ...span, ...became });
-      }
-    }
-    cluster.refusals = application.refusals;
   }
+  for (const { region, operation, buckets } of calls.lanes) {
+    for (const { at_ms, ...became } of buckets) {
+      const span = { from_ms: at_ms, to_ms: at_ms + calls.bucket_ms };
+      addCalls(cluster.calls, region, operation, { ...span, ...became });
+    }
+  }
+  cluster.refusals = refusals;
   return cluster;
 }
 

@@ -30,4 +30,6 @@ export function shortcuts(actions, leave) {
   return dialog;
 }
 
-const isWriting = (target) => target.matches?.("input, textarea, select");
+/** The field of a dialog has the focus for a moment longer than the dialog is open. */
+const isWriting = (target) =>
+  target.matches?.("input, textarea, select") && !target.closest("dialog");

@@ -13,6 +13,8 @@ mod requests;
 use std::collections::BTreeMap;
 
 use meridian_judge::History;
+use meridian_judge::call::BYSTANDER;
+use meridian_kms::KeyRef;
 use serde::Serialize;
 
 pub use at_risk::AtRisk;
@@ -69,6 +71,8 @@ pub struct Refusal {
     pub region: String,
     /// AWS's name of the operation.
     pub operation: &'static str,
+    /// The key that it was about.
+    pub key: Option<KeyRef>,
     /// The error code that the client got first.
     pub code: String,
     /// The code that it got last, if that is another one.
@@ -94,7 +98,8 @@ impl Refusal {
 impl Application {
     /// Reads it out of a history.
     pub fn of(history: &History) -> Application {
-        let requests = requests(history);
+        let mut requests = requests(history);
+        requests.retain(|it| it.first.invocation.as_deref() != Some(BYSTANDER));
         let refusals = requests.iter().filter(|it| !it.answered_at_once());
         Application {
             requests: requests.len(),
@@ -116,6 +121,29 @@ impl Application {
         self.refusals
             .iter()
             .filter(|it| it.answered_after_ms.is_none())
+    }
+}
+
+/// The calls of a run without an application, such as the steps of a scenario.
+#[derive(Serialize)]
+pub(crate) struct Clients {
+    calls: Calls,
+    refusals: Vec<Refusal>,
+}
+
+impl Clients {
+    /// Only the last refusals are explained: each one takes a search through the history.
+    const REFUSALS_MAX: usize = 500;
+
+    pub(crate) fn of(history: &History) -> Clients {
+        let requests = requests(history);
+        let newest = requests.iter().rev().filter_map(|it| refusal(history, it));
+        let mut refusals: Vec<_> = newest.take(Self::REFUSALS_MAX).collect();
+        refusals.reverse();
+        Clients {
+            calls: calls::calls(history, &requests),
+            refusals,
+        }
     }
 }
 
@@ -154,6 +182,7 @@ fn refusal(history: &History, request: &Request<'_>) -> Option<Refusal> {
         at_ms: began_ms,
         region: history.regions[request.first.region].to_string(),
         operation: request.first.operation.name(),
+        key: request.first.key,
         then: then.filter(|then| *then != code),
         code,
         cause: cause::cause(history, request.first, failed),

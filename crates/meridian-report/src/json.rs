@@ -3,6 +3,7 @@
 use meridian_judge::history::HistoryEvent;
 use serde_json::{Value, json as document};
 
+use crate::application::Clients;
 use crate::run::{PromiseStatus, Run};
 use crate::unknown::unknown;
 
@@ -25,6 +26,7 @@ pub fn json(run: &Run<'_>) -> Value {
         "good": run.is_good(),
         "cases": run.cases,
         "application": run.application,
+        "clients": run.application.is_none().then(|| Clients::of(run.history)),
         "kept": run.verdict.violation.is_none(),
         "regions": run.history.regions,
         "length_ms": run.end_ms(),

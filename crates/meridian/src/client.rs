@@ -130,6 +130,17 @@ impl Cluster {
         }
     }
 
+    /// The same through the port of one node. It connects with the first call.
+    pub fn through(&self, node: std::net::SocketAddr) -> anyhow::Result<Self> {
+        let endpoint = format!("http://{node}");
+        let address = Endpoint::from_shared(endpoint.clone())?;
+        Ok(Self {
+            endpoint,
+            channel: address.connect_timeout(CONNECT_TIMEOUT).connect_lazy(),
+            ..self.clone()
+        })
+    }
+
     /// The URL that this cluster was reached at.
     pub fn endpoint(&self) -> &str {
         &self.endpoint

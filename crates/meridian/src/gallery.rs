@@ -1,10 +1,12 @@
 //! The replays on the page of a running cluster.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Instant, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
 use meridian_node::{Replays, RunningCluster};
 use meridian_scenario::Scenario;
+use meridian_scenario::action::Action;
 use meridian_sim::scenario::{RunOptions, perform};
 use serde_json::{Value, json};
 
@@ -12,21 +14,24 @@ use crate::cli::OutputFormat;
 use crate::client::Cluster;
 use crate::commands::scenario::perform::{cases, report};
 use crate::console::Console;
-use crate::live::{Inside, perform_on};
+use crate::failure::Interrupted;
+use crate::live::{Inside, Performed, Stage, perform_on};
 use crate::replays::{self, Replay};
 
 #[derive(Default)]
 pub struct Gallery {
     /// The cluster that it plays on, once that runs.
-    cluster: OnceLock<Cluster>,
-    playing: Arc<Mutex<Playing>>,
+    cluster: OnceLock<(Cluster, Inside)>,
+    list: OnceLock<Value>,
+    last: Arc<Mutex<Option<Play>>>,
 }
 
-#[derive(Default)]
-struct Playing {
-    name: Option<String>,
-    /// Why the last one did not come to its end, if it did not.
-    trouble: Option<String>,
+struct Play {
+    name: &'static str,
+    began: Instant,
+    stage: Stage,
+    /// How it ended, in words.
+    end: Option<String>,
 }
 
 impl Gallery {
@@ -36,34 +41,74 @@ impl Gallery {
     /// It cannot be reached.
     pub async fn opens(&self, cluster: &RunningCluster, endpoint: &str) -> anyhow::Result<()> {
         let connected = Cluster::connect_to(endpoint, None).await?;
+        let connected = connected.into_bystander(cluster);
+        let inside = Inside::of(cluster, &connected)?;
         // Nobody opens it twice.
-        let _ = self.cluster.set(connected.into_bystander(cluster));
+        let _ = self.cluster.set((connected, inside));
         Ok(())
     }
 }
 
-fn find(name: &str) -> anyhow::Result<(&'static Replay, Scenario)> {
-    let replay = replays::find(name).with_context(|| format!("there is no replay {name}"))?;
-    let read = meridian_scenario::read(replay.scenario);
-    let scenario = read.map_err(|mistakes| anyhow::anyhow!("{name}: {}", mistakes[0]))?;
-    Ok((replay, scenario))
+fn lock(last: &Mutex<Option<Play>>) -> MutexGuard<'_, Option<Play>> {
+    last.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn find(name: &str) -> anyhow::Result<&'static Replay> {
+    replays::find(name).with_context(|| format!("there is no replay {name}"))
+}
+
+fn read(scenario: &str) -> anyhow::Result<Scenario> {
+    meridian_scenario::read(scenario).map_err(|mistakes| anyhow::anyhow!("{}", mistakes[0]))
+}
+
+/// What somebody wants to know before playing it. The simulator finds out how long it takes.
+fn entry(replay: &Replay) -> Value {
+    let scenario = read(replay.scenario).expect("the tests read every replay");
+    let performed = perform(&scenario, &RunOptions::default());
+    let steps = performed.iter().flat_map(|it| &it.outcome.steps);
+    let advances = scenario
+        .timeline
+        .iter()
+        .filter_map(|step| match step.action {
+            Action::Advance(span) => Some(span.to_string()),
+            _ => None,
+        });
+    json!({
+        "name": replay.name,
+        "what": replay.what,
+        "reports": replay.reports,
+        "lasts_ms": steps.filter_map(|it| it.ended_ms.max(it.fault_ended_ms)).max(),
+        "advances": advances.collect::<Vec<_>>(),
+    })
+}
+
+fn end_words(played: anyhow::Result<Performed>) -> String {
+    let trouble = match played {
+        Err(error) if error.is::<Interrupted>() => return "was stopped".into(),
+        Err(error) => Some(format!("{error:#}")),
+        Ok(played) => played.trouble.or_else(|| {
+            let wrong = played.steps.iter().find(|it| it.met == Some(false))?;
+            Some(format!(
+                "{} came to: {}",
+                wrong.action,
+                wrong.ending.words()
+            ))
+        }),
+    };
+    match trouble {
+        Some(why) => format!("did not go as its page says: {why}"),
+        None => "went as its page says".into(),
+    }
 }
 
 impl Replays for Gallery {
     fn list(&self) -> Value {
-        let all = replays::ALL
-            .iter()
-            .map(|it| json!({"name": it.name, "what": it.what, "reports": it.reports}));
-        let playing = self.playing.lock().unwrap_or_else(PoisonError::into_inner);
-        json!({
-            "replays": all.collect::<Vec<_>>(),
-            "playing": playing.name,
-            "trouble": playing.trouble,
-        })
+        json!({"replays": self.list.get_or_init(|| replays::ALL.iter().map(entry).collect())})
     }
 
     fn simulate(&self, name: &str) -> anyhow::Result<String> {
-        let (replay, scenario) = find(name)?;
+        let replay = find(name)?;
+        let scenario = read(replay.scenario)?;
         let options = RunOptions {
             history: true,
             ..RunOptions::default()
@@ -81,21 +126,59 @@ impl Replays for Gallery {
     }
 
     fn play(&self, name: &str) -> anyhow::Result<()> {
-        let (_, scenario) = find(name)?;
-        let cluster = self.cluster.get().context("the cluster is starting")?;
-        let mut playing = self.playing.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(other) = &playing.name {
-            bail!("{other} is being played");
+        let replay = find(name)?;
+        // The cluster may have its aliases already: from its user, or from an earlier play.
+        let own = format!(
+            "alias/replay-{:04x}/",
+            UNIX_EPOCH.elapsed()?.as_millis() % 0x1_0000
+        );
+        let mut scenario = read(&replay.scenario.replace("alias/", &own))?;
+        // There is no application to ask.
+        scenario
+            .timeline
+            .retain(|it| !matches!(it.action, Action::Probe(_)));
+        let (cluster, mut inside) = self
+            .cluster
+            .get()
+            .context("the cluster is starting")?
+            .clone();
+        let mut last = lock(&self.last);
+        if let Some(other) = last.as_ref().filter(|it| it.end.is_none()) {
+            bail!("{} is being played", other.name);
         }
-        playing.name = Some(name.to_owned());
-        let (cluster, playing) = (cluster.clone(), self.playing.clone());
+        inside.stage = Stage::default();
+        *last = Some(Play {
+            name: replay.name,
+            began: Instant::now(),
+            stage: inside.stage.clone(),
+            end: None,
+        });
+        let last = self.last.clone();
         tokio::spawn(async move {
             let console = Console::new(OutputFormat::Table);
-            let played = perform_on(console, &scenario, &cluster, Inside::default()).await;
-            let trouble = played.map_or_else(|error| Some(format!("{error:#}")), |it| it.trouble);
-            let name = None;
-            *playing.lock().unwrap_or_else(PoisonError::into_inner) = Playing { name, trouble };
+            let played = perform_on(console, &scenario, &cluster, inside).await;
+            if let Some(play) = &mut *lock(&last) {
+                play.end = Some(end_words(played));
+            }
         });
         Ok(())
+    }
+
+    fn playing(&self) -> Value {
+        let Some(play) = &*lock(&self.last) else {
+            return json!({});
+        };
+        json!({
+            "name": play.name,
+            "for_ms": play.began.elapsed().as_millis(),
+            "key": play.stage.bindings().keys().next().map(|(_, key)| key),
+            "end": play.end,
+        })
+    }
+
+    fn stop(&self) {
+        if let Some(play) = &*lock(&self.last) {
+            play.stage.stop();
+        }
     }
 }

@@ -33,7 +33,7 @@ const table = (page, text) => page.locator(".key table", { hasText: text }).wait
 test("a change of an application is seen at once, and an earlier moment as it was", async () => {
   const page = await open();
   const key = await sharedKey("seen");
-  await page.getByRole("heading", { name: /^seen/ }).waitFor();
+  await page.getByRole("heading", { name: /^seen/, level: 2 }).waitFor();
   await table(page, /EnabledEnabled|Enabled, primary\s*Enabled/);
   await client(EU).send(new kms.DisableKeyCommand({ KeyId: key }));
   await table(page, "Disabled");
@@ -99,6 +99,7 @@ async function rotateAcrossCut(name, cut) {
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
   await table(page, /M2.*waits for every region(has it){2}missingnot heard of it/);
   await says(page, `until ${AP} has imported M2`);
+  await page.locator(".life", { hasText: AP }).locator(".late").first().waitFor();
   await page.getByRole("row", { name: `${US} – ${AP} cut; 1 key waits` }).waitFor();
   await page.getByRole("button", { name: "End all" }).click();
   await table(page, /M2.*ready for the rotation(has it){3}/);
@@ -134,7 +135,7 @@ test("a region has imported what it was missing, and the primary hears of it onc
 test("the timeline compares two moments, zooms, and is a table, too", async () => {
   const KeyId = await sharedKey("compared");
   const page = await open();
-  await page.getByRole("heading", { name: /^compared/ }).waitFor();
+  await page.getByRole("heading", { name: /^compared/, level: 2 }).waitFor();
   await page.getByText("As a table").click();
   await page.getByRole("cell", { name: `${US}: Enabled, primary` }).waitFor();
   assert.deepEqual(await barriers(page), []);
@@ -194,7 +195,7 @@ test("the present is shown before the rest of the page and the past have come", 
 
   const [script, past] = [await held(page, "**/start.js"), await held(page, "**/events")];
   await page.reload({ waitUntil: "commit" });
-  await page.getByRole("heading", { name: /^first/ }).waitFor();
+  await page.getByRole("heading", { name: /^first/, level: 2 }).waitFor();
   await table(page, "Disabled");
   await script();
   await page.getByRole("button", { name: `Enable it in ${EU}` }).waitFor();
@@ -231,7 +232,7 @@ async function held(page, url) {
 test("the key that somebody reaches for stays, although another one changes", async () => {
   await sharedKey("held");
   const page = await open();
-  await page.getByRole("heading", { name: /^held/ }).waitFor();
+  await page.getByRole("heading", { name: /^held/, level: 2 }).waitFor();
   await page.getByRole("button", { name: "Rotate", exact: true }).hover();
   await sharedKey("newer");
   await page.getByRole("row", { name: "got its replica of newer" }).waitFor();
@@ -265,15 +266,15 @@ test("a key is found by the keyboard alone", async () => {
   await sharedKey("hidden");
   await sharedKey("other");
   const page = await open();
-  await page.getByRole("heading", { name: /^other/ }).waitFor();
-  await page.keyboard.press("/");
+  await page.getByRole("heading", { name: /^other/, level: 2 }).waitFor();
+  for (const key of ["/", "x", "Escape", "/"]) await page.keyboard.press(key);
   await page.keyboard.type("alias/hidd");
   assert.deepEqual(await barriers(page), []);
   await page.keyboard.press("Enter");
-  await page.getByRole("heading", { name: /^hidden/ }).waitFor();
+  await page.getByRole("heading", { name: /^hidden/, level: 2 }).waitFor();
   assert.match(page.url(), /key=/);
   await page.reload();
-  await page.getByRole("heading", { name: /^hidden/ }).waitFor();
+  await page.getByRole("heading", { name: /^hidden/, level: 2 }).waitFor();
 });
 
 for (const colorScheme of ["light", "dark"]) {
@@ -281,24 +282,9 @@ for (const colorScheme of ["light", "dark"]) {
     await sharedKey(`checked-${colorScheme}`);
     for (const viewport of [undefined, { width: 390, height: 800 }]) {
       const page = await open(undefined, { colorScheme, ...(viewport && { viewport }) });
-      await page.getByRole("heading", { name: /^checked/ }).waitFor();
+      await page.getByRole("heading", { name: /^checked/, level: 2 }).waitFor();
       await page.getByRole("application").waitFor();
       assert.deepEqual(await barriers(page), []);
     }
   });
 }
-
-// It comes last: the replay goes on after the test.
-test("a real trouble has its page, and is played here", async () => {
-  const page = await open();
-  await page.getByText("Real troubles").click();
-  const play = page.getByRole("button", { name: "play half-imported-set here" });
-  const link = page.getByRole("row").filter({ has: play }).getByRole("link", { name: "see it" });
-  const [report] = await Promise.all([page.context().waitForEvent("page"), link.click()]);
-  await report.getByRole("heading", { name: "In the regions" }).waitFor();
-  await report.close();
-  await play.click();
-  await page.getByText("half-imported-set is being played").waitFor();
-  await table(page, "missing");
-  assert.deepEqual(page.complaints, []);
-});

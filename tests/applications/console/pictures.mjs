@@ -42,10 +42,9 @@ async function report() {
 async function livePage() {
   const cluster = await Cluster.start();
   const page = await open(`${cluster.endpoint}/#length=30000`, wide);
-  await page.getByText("New key").click();
   await page.getByLabel("Name").fill("orders");
   await page.getByRole("button", { name: "Create" }).click();
-  await page.getByRole("heading", { name: /^orders/ }).waitFor();
+  await page.getByRole("heading", { name: /^orders/, level: 2 }).waitFor();
   const env = { ...process.env, AWS_ENDPOINT_URL_KMS: cluster.endpoint };
   const orders = spawn("node", ["orders.mjs", "32", "alias/orders"], { cwd: HERE, env });
   const ended = new Promise((resolve) => orders.on("exit", resolve));
@@ -61,6 +60,7 @@ async function livePage() {
   await page.mouse.up();
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
   await pause(10);
+  await page.getByRole("button", { name: "Close" }).click();
   await page.mouse.move(0, 0);
   await picture(page, "console");
   await ended;

@@ -35,10 +35,9 @@ test("what the key may not do is refused in words", async () => {
   await signIn(page, "AKIAADMIN", "admin-secret");
   await page.getByLabel("Profile").selectOption("aws-typical");
   await page.getByText("is not authorized to perform: meridian:InjectFault").first().waitFor();
-  await page.getByText("New key").click();
   await page.getByLabel("Name").fill("mine");
   await page.getByRole("button", { name: "Create" }).click();
-  await page.getByRole("heading", { name: /^mine/ }).waitFor();
+  await page.getByRole("heading", { name: /^mine/, level: 2 }).waitFor();
   await page.getByText("All actions").click();
   await page.getByLabel("Show the commands instead").check();
   await page.getByRole("button", { name: /^Disable.*us-east-1/ }).click();

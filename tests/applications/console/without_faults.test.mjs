@@ -13,7 +13,6 @@ test("one sees everything and can break nothing", async () => {
     if (it.method() !== "GET" && !it.url().endsWith("/")) orders.push(it.url());
   });
   await page.getByText("No faults can be made here: this cluster was started without").waitFor();
-  await page.getByText("New key").click();
   await page.getByLabel("Name").fill("safe");
   await page.getByRole("button", { name: "Create" }).click();
   await page.locator(".key table", { hasText: /M1.*encrypts(has it){2}/ }).waitFor();

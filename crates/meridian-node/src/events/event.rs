@@ -41,6 +41,8 @@ pub enum LiveEvent {
     },
     /// Everything that was kept has been sent. What follows is new.
     Now { at_ms: i64 },
+    /// There is one more region, at the end of the list.
+    RegionAdded { at_ms: i64, name: RegionName },
     /// No node of a region answers this process, so nothing is told of its keys; or one does again.
     Contact {
         at_ms: i64,
@@ -66,6 +68,8 @@ pub enum LiveEvent {
         at_ms: i64,
         region: usize,
         operation: &'static str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        key_id: Option<String>,
         code: &'static str,
         message: String,
     },

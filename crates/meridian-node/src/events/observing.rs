@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_api::Observer;
+use meridian_api::{Observer, RefusedCall};
 use meridian_chaos::{Fault, Faults};
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{Region, RegionName};
@@ -14,7 +14,6 @@ use crate::clock::machine_now_ms;
 use crate::events::event::{CallSum, Event, LiveEvent};
 use crate::events::recent_events::{RecentEvents, Situation};
 use crate::pages::metrics::Metrics;
-use crate::peers::directory::Directory;
 use crate::start::process::Process;
 
 /// How often to look while somebody follows the events, and else.
@@ -33,7 +32,8 @@ pub async fn observe(process: Process) {
     let mut calls = CallCounts::default();
     loop {
         let next = situation(&process, &now);
-        if next.names() == now.names()
+        if !now.regions.is_empty()
+            && next.names().starts_with(&now.names())
             && let Some(mut changes) = changes(&now, &next, events.now_ms(), &process)
         {
             changes.extend(calls.since_last(&process.metrics, &next, events.now_ms()));
@@ -85,14 +85,15 @@ fn changes(
     process: &Process,
 ) -> Option<Vec<Event>> {
     let mut changes = Vec::new();
-    for (place, ((_, old), (name, new))) in before.regions.iter().zip(&after.regions).enumerate() {
+    for (place, (name, new)) in after.regions.iter().enumerate() {
+        let old = before.regions.get(place).and_then(|(_, it)| it.clone());
         let Some(new) = new else { continue };
         let is_same = old.as_ref().is_some_and(|old| Arc::ptr_eq(old, new));
         if is_same {
             continue;
         }
         let empty = || Arc::new(Region::new(name.clone()));
-        let old = old.clone().unwrap_or_else(empty);
+        let old = old.unwrap_or_else(empty);
         let difference = new.difference(&old);
         if difference.changed.len() + difference.gone.len() > CHANGES_MAX {
             return None;
@@ -112,14 +113,15 @@ fn changes(
             changes.push(began);
         }
     }
-    Some(changes.into_iter().map(Event::from).collect())
+    let added = regions.into_iter().skip(before.regions.len());
+    let added = added.map(|name| LiveEvent::RegionAdded { at_ms, name }.into());
+    Some(added.chain(changes.into_iter().map(Event::from)).collect())
 }
 
 /// Watches the front door: counts each request, and notes refused ones.
 pub struct Watcher {
     pub metrics: Metrics,
     pub events: Arc<RecentEvents>,
-    pub directory: Arc<Directory>,
 }
 
 impl Observer for Watcher {
@@ -133,16 +135,16 @@ impl Observer for Watcher {
         self.metrics.finished(region, operation, outcome, elapsed);
     }
 
-    fn refused(&self, region: &str, operation: &'static str, code: &'static str, message: &str) {
-        self.events.refused(|at_ms| {
-            let regions = self.directory.names();
-            let region = regions.iter().position(|it| it.as_str() == region)?;
+    fn refused(&self, call: &RefusedCall<'_>) {
+        self.events.refused(|at_ms, now| {
+            let mut regions = now.regions.iter();
             Some(LiveEvent::Refused {
                 at_ms,
-                region,
-                operation,
-                code,
-                message: message.to_owned(),
+                region: regions.position(|(it, _)| it.as_str() == call.region)?,
+                operation: call.operation,
+                key_id: call.key_id.map(str::to_owned),
+                code: call.code,
+                message: call.message.to_owned(),
             })
         });
     }

@@ -153,7 +153,7 @@ impl RecentEvents {
     }
 
     /// A call was refused. The event is made only if it is told.
-    pub fn refused(&self, event: impl FnOnce(i64) -> Option<LiveEvent>) {
+    pub fn refused(&self, event: impl FnOnce(i64, &Situation) -> Option<LiveEvent>) {
         let at_ms = self.now_ms();
         let mut state = self.state();
         let is_crowded = state
@@ -167,7 +167,7 @@ impl RecentEvents {
         }
         *times += 1;
         if *times <= most {
-            let told = event(at_ms).into_iter().map(Event::from);
+            let told = event(at_ms, &state.now).into_iter().map(Event::from);
             self.append(&mut state, told.collect());
         }
     }

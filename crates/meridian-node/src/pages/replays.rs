@@ -1,8 +1,10 @@
 //! Replays of real troubles, for the console:
 //!
-//! * `GET /replays`: which there are, and which one is being played
+//! * `GET /replays`: which there are
 //! * `GET /replays/NAME`: the report of one that was played in virtual time
 //! * `POST /replays/NAME/play`: plays one on this cluster
+//! * `GET /playing`: which one is being played, or how the last one ended
+//! * `DELETE /playing`: stops it
 
 use std::sync::Arc;
 
@@ -17,7 +19,7 @@ use crate::faults::chaos_http::Refused;
 
 /// The library that a program brings with it.
 pub trait Replays: Send + Sync {
-    /// What there is and what is going on, as JSON.
+    /// What there is, as JSON. This may take a moment.
     fn list(&self) -> Value;
 
     /// Plays one in virtual time, and gives its report in HTML. This takes some milliseconds.
@@ -31,6 +33,12 @@ pub trait Replays: Send + Sync {
     /// # Errors
     /// There is none of this name, or another one is being played.
     fn play(&self, name: &str) -> anyhow::Result<()>;
+
+    /// What is being played, as JSON.
+    fn playing(&self) -> Value;
+
+    /// Has it stop soon, if there is one.
+    fn stop(&self);
 }
 
 type Library = Arc<dyn Replays>;
@@ -51,11 +59,24 @@ pub fn for_administration(library: Library) -> Router {
     Router::new()
         .route("/replays", get(list))
         .route("/replays/{name}/play", post(play))
+        .route("/playing", get(playing).delete(stop))
         .with_state(library)
 }
 
-async fn list(State(library): State<Library>) -> Json<Value> {
-    Json(library.list())
+async fn list(State(library): State<Library>) -> Response {
+    match tokio::task::spawn_blocking(move || library.list()).await {
+        Ok(list) => Json(list).into_response(),
+        Err(failed) => Refused::bad_request(failed.to_string()).into_response(),
+    }
+}
+
+async fn playing(State(library): State<Library>) -> Json<Value> {
+    Json(library.playing())
+}
+
+async fn stop(State(library): State<Library>) -> Json<Value> {
+    library.stop();
+    Json(json!({}))
 }
 
 async fn simulated(State(library): State<Library>, Path(name): Path<String>) -> Response {

@@ -20,7 +20,7 @@ const LOOK: Option<&str> = None;
 
 /// Each operation with its right and the pages that do the same; a path that ends with `/` stands
 /// for all that begin so.
-const OPERATIONS: [(&str, Option<&str>, &[&str]); 14] = [
+const OPERATIONS: [(&str, Option<&str>, &[&str]); 15] = [
     (
         "AddFault",
         INJECT_FAULT,
@@ -54,8 +54,9 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 14] = [
         LOOK,
         &["GET /chaos/faults", "GET /_localstack/chaos/faults"],
     ),
-    ("ListReplays", LOOK, &["GET /replays"]),
+    ("ListReplays", LOOK, &["GET /replays", "GET /playing"]),
     ("PlayReplay", INJECT_FAULT, &["POST /replays/"]),
+    ("StopReplay", INJECT_FAULT, &["DELETE /playing"]),
     ("WatchFaults", LOOK, &[]),
     ("GetClock", LOOK, &[]),
     ("ListRegions", LOOK, &["GET /regions"]),

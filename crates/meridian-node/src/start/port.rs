@@ -76,7 +76,6 @@ impl Process {
             observer: Arc::new(Watcher {
                 metrics: self.metrics.clone(),
                 events: self.recent_events.clone(),
-                directory: self.directory.clone(),
             }),
             auditor: self.audit.clone().map(|it| it as _),
             is_recorded: self.recorder.is_some(),

@@ -22,6 +22,7 @@ const STATES = {
 const USE = ["Disabled", "PendingDeletion", "PendingImport", "Creating", "Unavailable"];
 const REFUSED_IN = {
   ImportKeyMaterial: ["PendingDeletion", "Creating", "Updating"],
+  DeleteImportedKeyMaterial: ["Creating", "Updating"],
   RotateKeyOnDemand: USE,
   ReplicateKey: [...USE, "Updating"],
   UpdatePrimaryRegion: USE,
@@ -54,7 +55,7 @@ export function actions({ regions }, life, spans, isMade) {
     members: regions.flatMap((region, at) => (spans[at] ? [{ region, span: spans[at] }] : [])),
     isMade,
   };
-  return [cancel, enable, missing, rotate, newMaterial, replicate, move, disable, schedule]
+  return [cancel, enable, missing, rotate, newMaterial, discard, replicate, move, disable, schedule]
     .map((row) => row(here))
     .filter((row) => row.choices.length || row.why);
 }
@@ -78,7 +79,8 @@ function newMaterial(here) {
   if (!snapshot.external) return { ...row, why: "KMS makes the material of this key itself." };
   if (snapshot.spec !== "SYMMETRIC_DEFAULT") return { ...row, why: OWN_MATERIAL };
   const pending = pendingOf(snapshot);
-  const why = pending && `${materialName(life, pending.id)} has to be rotated to first.`;
+  const why =
+    pending && `${materialName(life, pending.id)} has to be rotated to or discarded first.`;
   const into = (words, where) =>
     choice(here, "ImportKeyMaterial", home, primary, { words, where, why, isNew: true });
   const all = into("Import new material everywhere", "into every region");
@@ -90,6 +92,16 @@ function newMaterial(here) {
     all.calls.push({ type: "ImportKeyMaterial", region, key: here.key, isNew: false, waits: true });
   }
   return { ...row, isNext: !pending, choices: others.length ? [all, only] : [all] };
+}
+
+function discard(here) {
+  const { home, primary, snapshot, life } = here;
+  const row = { name: "Discard new material", choices: [] };
+  const material = snapshot.external && pendingOf(snapshot)?.id;
+  if (!material) return row;
+  const where = materialName(life, material);
+  const what = { words: `Discard ${where}`, where, material };
+  return { ...row, choices: [choice(here, "DeleteImportedKeyMaterial", home, primary, what)] };
 }
 
 function missing(here) {

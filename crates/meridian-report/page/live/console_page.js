@@ -6,7 +6,7 @@ import { element, show, update } from "../dom.js";
 import { eventList } from "../event_list.js";
 import { finder } from "../find.js";
 import { beside, keyView } from "../key_view.js";
-import { looking } from "../look.js";
+import { looking, NOW } from "../look.js";
 import { shortcuts } from "../shortcuts.js";
 import { timeline } from "../timeline.js";
 import { tellTimeOfDay } from "../words.js";
@@ -33,14 +33,14 @@ export function consolePage(api, present, signal) {
   let coming;
   const look = looking(() => drawSoon());
   look.length ??= LENGTH_MS;
-  const now = () => look.set({ at: undefined, other: undefined, to: undefined });
+  const now = () => look.set(NOW);
 
-  const status = element("p", { class: "status", role: "status" });
-  const act = acting(status);
+  const { status, tell, act } = acting();
+  const replays = gallery(api, act, (key) => look.set({ ...NOW, key }));
   const top = element("header", {});
   const map = liveMap({ api, act, changed: () => drawSoon() });
   const key = element("section", { class: "key" });
-  const actions = keyActions({ api, look, act, tell: (words) => show(status, words) });
+  const actions = keyActions({ api, look, act, tell });
   const record = recording();
   const time = timeline(look, { isLive: true });
   const events = eventList(look, { endpoint: location.origin });
@@ -65,9 +65,16 @@ export function consolePage(api, present, signal) {
     if (isConnected) cluster.toMs = Math.max(cluster.toMs, nowMs);
     const ms = look.at ?? cluster.toMs;
     const chosen = shownKey(cluster, look);
-    update(top, headline(cluster, { look, now }, ms, isConnected));
+    const leaderless = look.at === undefined ? map.leaderless() : [];
+    update(top, headline(cluster, { look, now, leaderless }, ms, isConnected));
     yield "key";
-    update(key, keyView(cluster, chosen, ms, find));
+    const isUnknown = look.key && chosen && chosen.key !== look.key;
+    update(
+      key,
+      keyView(cluster, chosen, ms, find),
+      isUnknown &&
+        element("p", { class: "soft" }, "The cluster does not know the key in this address."),
+    );
     yield "actions";
     actions.draw(cluster, chosen);
     yield "map";
@@ -83,7 +90,7 @@ export function consolePage(api, present, signal) {
     events.draw(cluster);
     yield "record";
     record.draw(cluster);
-    if (!time.element.isConnected) show(past, time.element, record.element, events.element);
+    if (!time.element.isConnected) show(past, time.element, events.element, record.element);
   }
 
   function released() {
@@ -103,10 +110,18 @@ export function consolePage(api, present, signal) {
     element(
       "main",
       {},
+      replays.playing,
       beside(map.element, element("div", {}, key, actions.element)),
       past,
-      element("section", { class: "rest" }, gallery(api, act)),
+      element("section", { class: "rest" }, replays.element),
       status,
+    ),
+    element(
+      "footer",
+      {},
+      "The dots in a region are its nodes; the large one leads. ",
+      element("kbd", {}, "?"),
+      " lists what the keyboard does.",
     ),
     finding.element,
     shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, now),

@@ -6,8 +6,8 @@ import { profile } from "../faults.js";
 import { isAgreed } from "../material.js";
 import { count, list, moment } from "../words.js";
 
-export function headline(known, { look, now }, ms, isConnected) {
-  const { good, words } = verdict(known, ms, isConnected);
+export function headline(known, { look, now, leaderless }, ms, isConnected) {
+  const { good, words } = verdict(known, ms, isConnected, leaderless);
   const faults = faultsAt(known, ms).filter((it) => !profile(it)).length;
   return [
     element(
@@ -22,17 +22,39 @@ export function headline(known, { look, now }, ms, isConnected) {
   ];
 }
 
-/** How many keys are named when regions disagree about them. */
+/** How many keys or regions are named. */
 const NAMED = 2;
 
-export function verdict(known, ms, isConnected) {
+function some(names, noun) {
+  const more = names.length > NAMED ? [count(names.length - NAMED, `more ${noun}`)] : [];
+  return list([...names.slice(0, NAMED), ...more]);
+}
+
+export function verdict(known, ms, isConnected, leaderless = []) {
   if (!isConnected) return { good: false, words: "The cluster does not answer" };
   if (ms < known.fromMs) return { good: false, words: "The cluster has forgotten this moment" };
   const silent = silentAt(known, ms);
   if (silent.length) return { good: false, words: `No answer from ${list(silent)}` };
-  const open = keysByChange(known).filter((life) => !isAgreed(known.regions, keyAt(life, ms)));
-  if (!open.length) return { good: true, words: "The regions agree" };
-  const named = open.slice(0, NAMED).map(nameOf);
-  const more = open.length > NAMED ? [count(open.length - NAMED, "more key")] : [];
-  return { good: false, words: `The regions disagree about ${list([...named, ...more])}` };
+  if (leaderless.length)
+    return { good: false, words: `No leader in ${some(leaderless, "region")}` };
+  const trouble = keyTrouble(known, ms);
+  return { good: !trouble, words: trouble ?? "The regions agree" };
+}
+
+function keyTrouble(known, ms) {
+  const keys = keysByChange(known).map((life) => ({ life, spans: keyAt(life, ms) }));
+  const open = keys.filter((it) => !isAgreed(known.regions, it.spans)).map((it) => nameOf(it.life));
+  if (open.length) return `The regions disagree about ${some(open, "key")}`;
+  const [lacks, isUnusable] = [(it) => it?.lacks, (it) => it && it.state !== "Enabled"];
+  for (const { life, spans } of keys) {
+    const where = (is) =>
+      some(
+        known.regions.filter((_, at) => is(spans[at])),
+        "region",
+      );
+    if (!spans.some((it) => it?.state === "Enabled")) continue;
+    if (spans.some(isUnusable)) return `${nameOf(life)} cannot be used in ${where(isUnusable)}`;
+    if (spans.some(lacks)) return `${nameOf(life)} waits for ${where(lacks)}`;
+  }
+  return undefined;
 }

@@ -5,16 +5,19 @@ import { keyAt, nameOf } from "../cluster_state.js";
 import { copyButtons } from "../copy_button.js";
 import { copies } from "../copying.js";
 import { button, element, show } from "../dom.js";
+import { NOW } from "../look.js";
 import { actions } from "./actions.js";
 import { newKey } from "./new_key.js";
 import { performing } from "./performing.js";
 
 /** Buttons that stand in front, at most. */
 const NEXT_MAX = 4;
+/** These go on after their answer. */
+const GO_ON = ["RotateKeyOnDemand", "ReplicateKey", "UpdatePrimaryRegion"];
 
 /** Actions on keys. `draw(cluster, life)` shows those of a key, if it is not the past that is shown. */
 export function keyActions({ api, look, act, tell }) {
-  const next = element("div", { class: "buttons" });
+  const next = element("div", { class: "buttons", tabindex: -1 });
   const rows = element("dl", {});
   const copying = element("input", { type: "checkbox" });
   const copied = element("div", {});
@@ -37,7 +40,7 @@ export function keyActions({ api, look, act, tell }) {
   const perform = performing(api, until, tell);
   const create = newKey(async (words, calls) => {
     const key = await act(words, () => perform.run(calls));
-    if (key) look.set({ key, at: undefined, other: undefined, to: undefined });
+    if (key) look.set({ ...NOW, key });
   });
 
   /** The page follows the key that changed last, but not from under somebody's hand. */
@@ -48,7 +51,8 @@ export function keyActions({ api, look, act, tell }) {
 
   function press({ words, calls }) {
     if (!all.open || !copying.checked) {
-      return act(`${nameOf(life)}: ${words}`, () => perform.run(calls));
+      const done = GO_ON.includes(calls[0].type) ? "It has begun." : undefined;
+      return act(`${nameOf(life)}: ${words}`, () => perform.run(calls), done);
     }
     const texts = copies(cluster, calls, location.origin);
     return show(copied, element("p", {}, words), copyButtons(texts, "copied"));
@@ -78,11 +82,15 @@ export function keyActions({ api, look, act, tell }) {
     all.hidden = !found.length;
     const asked = found.filter((it) => it.isNext).flatMap(possible);
     const first = asked.filter((it) => !it.isRare).slice(0, NEXT_MAX);
+    const isAt = (host) => host.contains(document.activeElement);
+    const wasAt = [next, rows].some(isAt);
     show(
       next,
       first.map((it) => button(it.words, () => press(it), { id: `next ${it.words}` })),
     );
     show(rows, found.map(line));
+    // Somebody's button is gone. The Tab key leads from here to what comes next.
+    if (wasAt && ![next, rows].some(isAt)) next.focus({ preventScroll: true });
   }
 
   const possible = ({ choices }) => choices.filter((it) => !it.why);

@@ -38,6 +38,7 @@ export function liveMap({ api, act, changed }) {
   steps(map.element);
   return {
     element: element("div", {}, map.element, active.element, choices.element),
+    leaderless: watch.leaderless,
     draw(known, ms, { key, now }) {
       isNow = now;
       active.draw(known, ms, { isNow, refusal });

@@ -22,9 +22,11 @@ export function newKey(make) {
   let regions = [];
   let cluster;
 
+  const given = () => name.value.trim().replace(/^alias\//, "");
+
   function calls() {
     const home = region.value;
-    const alias = name.value.trim() && `alias/${name.value.trim().replace(/^alias\//, "")}`;
+    const alias = given() && `alias/${given()}`;
     const others = everywhere.checked ? regions.filter((it) => it !== home) : [];
     const inRegion = (region) => [
       external.checked && { type: "ImportKeyMaterial", region, isNew: region === home },
@@ -38,19 +40,26 @@ export function newKey(make) {
     ].filter(Boolean);
   }
 
-  name.addEventListener("input", () => {
-    const isTaken = [...cluster.keys.values()].some((life) => keyAlias(life) === name.value.trim());
-    name.setCustomValidity(isTaken ? "There is a key with this name." : "");
-  });
+  /** The key would be there before its name is refused. */
+  function wrongWith(name) {
+    if (!/^[\w/-]{0,250}$/.test(name)) return "A name has up to 250 letters, digits, /, _ and -.";
+    if (name.startsWith("aws/")) return "Names that begin with aws/ belong to AWS.";
+    const isTaken = [...cluster.keys.values()].some((life) => keyAlias(life) === name);
+    return isTaken ? "There is a key with this name." : "";
+  }
+
+  name.addEventListener("input", () => name.setCustomValidity(wrongWith(given())));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    make(`Create ${name.value.trim() || "a key"}`, calls());
+    make(`Create ${given() || "a key"}`, calls());
+    name.value = "";
     made.open = false;
   });
 
   return {
     element: made,
     draw(known) {
+      if (!cluster && !known.keys.size) made.open = true;
       cluster = known;
       if (known.regions.length === regions.length) return;
       regions = [...known.regions];

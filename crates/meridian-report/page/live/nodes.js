@@ -28,6 +28,8 @@ export function nodeWatch(api, changed) {
       }
       return regions;
     },
+    leaderless: () =>
+      [...(regions ?? [])].flatMap(([name, nodes]) => (nodes.some((it) => it.leads) ? [] : name)),
     find: (id) => [...regions.values()].flat().find((it) => it.id === id),
   };
 }

@@ -51,6 +51,10 @@ export function recording() {
   }
 
   function draw(known) {
+    if (fromMs !== undefined && (known.beganMs !== cluster.beganMs || known.fromMs > fromMs)) {
+      toggle();
+      hint.prepend("It has ended, because the cluster has forgotten its beginning. ");
+    }
     cluster = known;
     if (fromMs !== undefined && performance.now() - writtenMs >= PAUSE_MS) write();
   }

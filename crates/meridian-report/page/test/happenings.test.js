@@ -3,6 +3,7 @@ import { test } from "node:test";
 
 import { learn, nothing } from "../cluster_state.js";
 import { causeOf, differences, happenings, meanwhile, sentence } from "../happenings.js";
+import { withDelays } from "../keys.js";
 
 const [US, EU] = ["us-east-1", "eu-west-1"];
 const KEY = "111122223333/mrk-1";
@@ -26,6 +27,7 @@ function snapshot(news) {
     rotation: null,
     handing_over_to: null,
     on_demand_rotations: 0,
+    version: { epoch: 0, number: 1 },
     ...news,
   };
 }
@@ -193,4 +195,16 @@ test("a key that a region has lost while nobody heard of it is gone from there",
   const only = (region, keys) => ({ type: "has_only", at_ms: 50, region, keys });
   const known = cluster(only(0, [snapshot({}).key]), only(1, []));
   assert.deepEqual(told(known), ["orders is gone from eu-west-1"]);
+});
+
+test("a region is behind from a change until it hears of it, unless that is very soon", () => {
+  const version = (number) => ({ version: { epoch: 0, number } });
+  const known = cluster(
+    [10, 0, version(2)],
+    [12, 1, version(2)],
+    [30, 0, version(3)],
+    [70, 1, version(3)],
+  );
+  const behind = (spans) => spans.filter((it) => it.isBehind).map((it) => [it.from_ms, it.to_ms]);
+  assert.deepEqual(withDelays(known.keys.get(KEY), 5, 100).map(behind), [[], [[30, 70]]]);
 });

@@ -3,7 +3,7 @@
 use meridian_judge::History;
 use meridian_judge::history::{FaultSite, HistoryEvent, Invoked};
 use meridian_judge::key_snapshot::KeySnapshot;
-use meridian_kms::{KeyRef, KeyState, MaterialState};
+use meridian_kms::{KeyRef, KeyState, MaterialState, Operation};
 
 use crate::application::requests::{Attempt, End};
 use crate::run::duration;
@@ -21,9 +21,7 @@ pub(super) fn cause(history: &History, call: &Invoked, attempt: &Attempt) -> Str
         "AccessDeniedException" if !was_there(history, call.region, &key, attempt) => {
             Some(missing(history, call.region, &key, attempt))
         }
-        "KMSInvalidStateException" | "DisabledException" => {
-            unusable(history, call.region, &key, attempt)
-        }
+        "KMSInvalidStateException" | "DisabledException" => unusable(history, call, &key, attempt),
         _ => None,
     });
     if let Some(cause) = about_key {
@@ -78,7 +76,8 @@ fn missing(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) ->
 }
 
 /// The key was there, and could not be used as it was.
-fn unusable(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) -> Option<String> {
+fn unusable(history: &History, call: &Invoked, key: &KeyRef, attempt: &Attempt) -> Option<String> {
+    let region = call.region;
     let name = &history.regions[region];
     let here = || sightings(history, key).filter(|(at, _)| *at == region);
     let then = here().take_while(|(_, seen)| seen.at_ms <= attempt.ended_ms);
@@ -93,6 +92,11 @@ fn unusable(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) -
         None => "; it could not be used until the end".into(),
     };
     let state = match then.key.state {
+        KeyState::Enabled if call.operation == Operation::RotateKeyOnDemand && waits(then.key) => {
+            return Some("the new material had not been imported for replicas".into());
+        }
+        // A write is decided on the newest state.
+        KeyState::Enabled if call.operation.is_write() => return None,
         KeyState::Enabled => return Some(format!("{name} answered from an older view of the key")),
         KeyState::PendingImport => match missing_material(then.key) {
             Some(material) => format!("material {material} was not in {name}"),
@@ -101,6 +105,11 @@ fn unusable(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) -
         state => format!("the key was {} in {name}", state.name()),
     };
     Some(state + &until)
+}
+
+fn waits(key: &KeySnapshot) -> bool {
+    let mut states = key.materials.iter().map(|it| it.state);
+    states.any(|it| it == MaterialState::PendingMultiRegionImportAndRotation)
 }
 
 /// The material for want of which a key cannot be used.

@@ -55,9 +55,8 @@ pub(super) fn requests(history: &History) -> Vec<Request<'_>> {
     let mut invocations = BTreeMap::new();
     for seen in &history.seen {
         match seen {
-            HistoryEvent::Invoke(call) if call.invocation.as_deref() == Some(BYSTANDER) => {}
             HistoryEvent::Invoke(call) => {
-                let same = call.invocation.as_deref();
+                let same = call.invocation.as_deref().filter(|it| *it != BYSTANDER);
                 let request = same.and_then(|id| invocations.get(id).copied());
                 let request = request.unwrap_or_else(|| {
                     requests.push(Request {

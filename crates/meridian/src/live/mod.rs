@@ -14,4 +14,5 @@ mod tasks;
 mod watching;
 mod workload;
 
-pub use perform::{Inside, LiveArgs, Played, narrate, perform, perform_on};
+pub use perform::{Inside, LiveArgs, Performed, Played, narrate, perform, perform_on};
+pub use stage::Stage;

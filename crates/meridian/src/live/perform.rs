@@ -101,9 +101,9 @@ async fn record(
     let bystander = own.bystander();
     bystander.set_seed(scenario.seed);
     let inside = Inside {
-        nodes: connect_nodes(own).await?,
         bystander: Some(bystander),
         seeded,
+        ..Inside::of(own, &cluster)?
     };
     let performed = perform_on(console, scenario, &cluster, inside).await?;
     let verdict = own.verdict(REST_WITHIN).await?;
@@ -137,7 +137,7 @@ async fn record(
 }
 
 /// What a scenario can use of a cluster in the same process.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Inside {
     /// Connections to single nodes, by region and ID.
     nodes: BTreeMap<(String, u64), Region>,
@@ -145,6 +145,23 @@ pub struct Inside {
     bystander: Option<Bystander>,
     /// Keys that the cluster has begun with, by name.
     seeded: Vec<(String, String)>,
+    /// Whoever keeps a clone of it can look on, and stop the scenario.
+    pub stage: Stage,
+}
+
+impl Inside {
+    /// With a connection to each node's own port.
+    pub fn of(own: &RunningCluster, cluster: &Cluster) -> anyhow::Result<Inside> {
+        let mut inside = Inside::default();
+        for place in own.regions() {
+            let name = place.name.to_string();
+            for node in &place.nodes {
+                let region = cluster.through(node.address)?.region(&name)?;
+                inside.nodes.insert((name.clone(), node.id), region);
+            }
+        }
+        Ok(inside)
+    }
 }
 
 /// What came of a scenario on a cluster.
@@ -183,7 +200,7 @@ pub async fn perform_on(
         arrivals::watch(bystander, awaited, arrived);
     }
     let hand = Hand {
-        stage: Stage::new(),
+        stage: inside.stage.clone(),
         cluster: cluster.clone(),
         regions,
         bystander: inside.bystander,
@@ -194,6 +211,7 @@ pub async fn perform_on(
     let clock = Instant::now();
     let interrupted = tokio::select! {
         () = play(console, &mut performance, &mut hands, &mut endings, &mut arrivals, clock) => Ok(()),
+        () = inside.stage.stopped() => Err(Interrupted.into()),
         asked = asked_to_end() => asked.and(Err(Interrupted.into())),
     };
     hands.tasks.shutdown().await;
@@ -241,21 +259,6 @@ pub fn narrate(console: Console, step: &StepRecord) {
 
 fn now_ms(clock: Instant) -> i64 {
     i64::try_from(clock.elapsed().as_millis()).unwrap_or(i64::MAX)
-}
-
-/// A connection to each node's own port.
-async fn connect_nodes(own: &RunningCluster) -> anyhow::Result<BTreeMap<(String, u64), Region>> {
-    let mut nodes = BTreeMap::new();
-    for place in own.regions() {
-        let name = place.name.to_string();
-        for node in &place.nodes {
-            let endpoint = format!("http://{}", node.address);
-            let cluster = Cluster::connect_to(&endpoint, None).await?;
-            let region = cluster.into_bystander(own).region(&name)?;
-            nodes.insert((name.clone(), node.id), region);
-        }
-    }
-    Ok(nodes)
 }
 
 /// Does what is due until nothing is.

@@ -7,15 +7,16 @@ use meridian_kms::Response;
 use meridian_proto::v1::KeySetState;
 use meridian_scenario::view::KeyView;
 use meridian_scenario::{Answer, Bindings, Call, View};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::commands::test::command::Ended;
 
 /// Shared by everything that a performance has begun.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Stage {
     things: Arc<Mutex<Things>>,
     changes: watch::Sender<u64>,
+    stop: Arc<Notify>,
 }
 
 /// What there is by now.
@@ -29,12 +30,13 @@ struct Things {
 }
 
 impl Stage {
-    /// An empty one.
-    pub fn new() -> Stage {
-        Stage {
-            things: Arc::default(),
-            changes: watch::Sender::new(0),
-        }
+    /// Interrupts the performance.
+    pub fn stop(&self) {
+        self.stop.notify_one();
+    }
+
+    pub async fn stopped(&self) {
+        self.stop.notified().await;
     }
 
     fn things(&self) -> MutexGuard<'_, Things> {
@@ -102,7 +104,7 @@ mod tests {
 
     #[test]
     fn only_what_is_new_is_told() {
-        let stage = Stage::new();
+        let stage = Stage::default();
         let mut changes = stage.changes();
         let state = KeySetState {
             key_state: "Enabled".into(),

@@ -10,11 +10,12 @@ pub fn begun() -> Arc<RecentEvents> {
 }
 
 pub fn refuse(events: &RecentEvents, code: &'static str) {
-    events.refused(|_| {
+    events.refused(|_, _| {
         Some(LiveEvent::Refused {
             at_ms: 0,
             region: 0,
             operation: "Encrypt",
+            key_id: None,
             code,
             message: String::new(),
         })

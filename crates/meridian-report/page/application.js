@@ -1,23 +1,20 @@
 // What the application did: what was refused and why, and what it may lose.
 
-import { element, folded, table } from "./dom.js";
+import { card, heading } from "./board.js";
+import { element, table } from "./dom.js";
 import { kinds, outcome, requests } from "./refusals.js";
 import { count, duration, keyName, list, moment } from "./words.js";
 
 export function advice(application) {
-  return element(
-    "section",
-    {},
-    application.refusals.length > 0 && refusals(application.refusals),
-    application.at_risk.length > 0 && element("h3", {}, "Ciphertexts at risk"),
-    application.at_risk.map(risk),
-    application.habits.length > 0 && habits(application.habits),
-    application.operations.length > 0 &&
-      folded("All operations as a table", () => operations(application)),
-  );
+  const { refusals: refused, at_risk: risks } = application;
+  return [
+    refused.length > 0 && card("", refusals(refused)),
+    risks.length > 0 && card("", heading("Ciphertexts at risk"), risks.map(risk)),
+    application.habits.length > 0 && card("", habits(application.habits)),
+  ];
 }
 
-function operations({ operations }) {
+export function operations({ operations }) {
   const rows = operations.map((it) => [
     it.region,
     it.operation,
@@ -41,7 +38,7 @@ function refusals(refusals) {
     ];
   });
   return [
-    element("h3", {}, "What was refused, and why"),
+    heading("What was refused, and why"),
     table(["Request", "Times", "First at", "First answer", "Cause", "In the end"], rows),
   ];
 }
@@ -49,7 +46,7 @@ function refusals(refusals) {
 function habits(habits) {
   const rows = habits.map((it) => [it.seen, it.risk, it.instead]);
   return [
-    element("h3", {}, "What AWS advises against"),
+    heading("What AWS advises against"),
     table(["Seen", "Why it is a risk", "Instead"], rows),
   ];
 }

@@ -162,6 +162,7 @@ function end(spans, at_ms) {
 
 /** What a key is for a while, in short, and everything that its region says of it. */
 function spanOf(snapshot, from_ms, isOlder) {
+  const pending = snapshot.materials.find((it) => it.state.startsWith("PENDING"));
   return {
     from_ms,
     /** It began at some time before. */
@@ -170,8 +171,9 @@ function spanOf(snapshot, from_ms, isOlder) {
     state: snapshot.state,
     primary: snapshot.author && !snapshot.handing_over_to,
     current: snapshot.materials.find((it) => it.state === "CURRENT")?.id ?? null,
-    /** New material that the region has heard of, and not imported. */
-    lacks: snapshot.materials.find((it) => it.state.startsWith("PENDING") && !it.held)?.id,
+    /** New material that the region has heard of: it has imported it, or not. */
+    next: pending?.held ? pending.id : undefined,
+    lacks: pending?.held === false ? pending.id : undefined,
     rotating_to: snapshot.rotation?.[0] ?? null,
     snapshot,
   };

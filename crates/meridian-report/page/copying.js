@@ -1,8 +1,8 @@
 // What happened or can be done, as text to use elsewhere: for the aws and the meridian command, and
 // as a step of a scenario.
 
-import { profileAfter } from "./faults.js";
 import { CALLS, daysOf, idOf, input, numberOf, step } from "./operations.js";
+import { profileAfter } from "./profiles.js";
 import { sample } from "./samples.js";
 import { keyName } from "./words.js";
 import { argument, flow, span } from "./writing.js";

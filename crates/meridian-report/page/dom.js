@@ -38,17 +38,26 @@ export function button(words, press, attributes = {}) {
 
 /** Shows other children. Who was at one of them stays at the one with the same ID. */
 export function show(host, ...children) {
-  const { activeElement } = document;
-  const at = host.contains(activeElement) && activeElement.id;
-  host.replaceChildren();
-  append(host, children);
-  if (at) document.getElementById(at)?.focus({ preventScroll: true });
+  keepingFocus(host, () => {
+    host.replaceChildren();
+    append(host, children);
+  });
 }
 
-/** The same, unless they look like those that are there: text that somebody has selected stays so. */
+/** The same, but those that look like before stay: so does text that somebody has selected in them. */
 export function update(host, ...children) {
-  const wanted = filled(host.cloneNode(), {}, children);
-  if (!wanted.isEqualNode(host)) show(host, ...wanted.childNodes);
+  const [old, wanted] = [host, element("div", {}, children)].map((it) => [...it.childNodes]);
+  if (old.length !== wanted.length) return show(host, wanted);
+  return keepingFocus(host, () =>
+    old.forEach((it, at) => it.isEqualNode(wanted[at]) || it.replaceWith(wanted[at])),
+  );
+}
+
+function keepingFocus(host, change) {
+  const { activeElement } = document;
+  const at = host.contains(activeElement) && activeElement.id;
+  change();
+  if (at) document.getElementById(at)?.focus({ preventScroll: true });
 }
 
 /** The same element with properties for the style sheet, such as `--from`. */
@@ -88,14 +97,21 @@ export function table(headings, rows) {
   );
 }
 
-/** A sign that needs no colour. */
+/** A tick or a cross. It is drawn: a browser takes long to find a font that has them. */
 export function mark(good) {
-  return element(
-    "b",
-    { "class": good ? "good" : "bad", "aria-hidden": "true" },
-    good ? "✓ " : "✗ ",
+  return drawn(
+    "svg",
+    { "class": good ? "sign good" : "sign bad", "viewBox": "0 0 16 16", "aria-hidden": "true" },
+    drawn("circle", { cx: 8, cy: 8, r: 8 }),
+    drawn("path", { d: good ? "M4.6 8.3l2.3 2.3l4.5-4.9" : "M5.3 5.3l5.4 5.4m0-5.4l-5.4 5.4" }),
   );
 }
+
+/** A word or two that stand out. `kind` may be good or bad. */
+export const tag = (kind, words) => element("span", { class: `tag ${kind}` }, words);
+
+/** Leaves the rest of this frame to the browser. */
+export const nextFrame = () => new Promise(requestAnimationFrame);
 
 /** The JSON that the document holds. */
 export const held = () => JSON.parse(document.getElementById("data").text);

@@ -1,20 +1,37 @@
 // What happened around the chosen moment, newest first. The arrow keys go from one to the next and
 // take the moment along.
 
-import { copies } from "./copying.js";
+import { card, heading } from "./board.js";
 import { copyButtons } from "./copy_button.js";
-import { button, element, show, table } from "./dom.js";
-import { causeOf, differences, happenings, idOf, meanwhile, sentence } from "./happenings.js";
+import { copies } from "./copying.js";
+import { button, element, show } from "./dom.js";
+import {
+  causeOf,
+  differences,
+  faultTurns,
+  happenings,
+  idOf,
+  meanwhile,
+  sentence,
+} from "./happenings.js";
 import { shownTime } from "./shown_time.js";
 import { moment } from "./words.js";
 
 /** How many are shown before a moment and after it. */
-const AROUND = { before: 8, after: 4 };
-/** What is said of a region at most when two moments are compared. */
+const AROUND = { before: 12, after: 4 };
+/** Enough to find the next one, although many things happen in the same millisecond. */
+const NEIGHBOURS = { before: 200, after: 1 };
+/** What is said of faults, or of a region, at most when two moments are compared. */
 const SAID_MAX = 6;
 
-/** A list. `draw(cluster)` shows it; `endpoint` is that of a running cluster. */
-export function eventList(look, { endpoint } = {}) {
+/** The classes by which things that did not happen to a key get another sign. */
+const KINDS = { "refused": "refusal", "fault began": "fault-began", "fault ended": "fault-ended" };
+
+/**
+ * A list. `draw(cluster)` shows it. A running cluster has an `endpoint`, and a `recording` that stands
+ * above the list.
+ */
+export function eventList(look, { endpoint, recording } = {}) {
   const host = element("div", { class: "events" });
   /** What was looked at and what is shown, so that nothing is drawn again without need. */
   let looked;
@@ -48,7 +65,7 @@ export function eventList(look, { endpoint } = {}) {
     const chosen = at === undefined ? undefined : pick(found, chosenId, at);
     const told = found.map((it) => [idOf(it), it === chosen, sentence(cluster, it)]);
     const now = JSON.stringify([at, other, told, hasMore]);
-    if (host.querySelector("table:active")) return;
+    if (host.querySelector("ul:active")) return;
     looked = looks;
     if (now === shown) return;
     shown = now;
@@ -57,7 +74,7 @@ export function eventList(look, { endpoint } = {}) {
       host,
       other !== undefined && comparison(cluster, at, other),
       found.length
-        ? table(["Time", "What happened"], rows)
+        ? element("ul", {}, rows)
         : element("p", { class: "soft" }, "Nothing has happened yet."),
       hasMore && button("Show earlier ones", showMore, { id: "earlier", class: "link" }),
     );
@@ -66,9 +83,17 @@ export function eventList(look, { endpoint } = {}) {
   /** The Tab key stops at one row; the arrow keys lead to the others. */
   function row(it, isChosen, isStop) {
     const id = idOf(it);
-    const attributes = { id, "aria-current": isChosen && "true", "tabindex": isStop ? 0 : -1 };
-    const time = button(moment(Math.round(it.at_ms)), () => choose(it), attributes);
-    return [time, [sentence(cluster, it), isChosen && details(it, id)].filter(Boolean)];
+    const made = button(
+      [element("time", {}, moment(Math.round(it.at_ms))), " ", sentence(cluster, it)],
+      () => choose(it),
+      {
+        id,
+        "class": `event ${KINDS[it.type] ?? ""}`,
+        "aria-current": isChosen && "true",
+        "tabindex": isStop ? 0 : -1,
+      },
+    );
+    return element("li", {}, made, isChosen && details(it, id));
   }
 
   function details(it, id) {
@@ -91,17 +116,35 @@ export function eventList(look, { endpoint } = {}) {
     );
   }
 
+  /** Goes to what happened next after the moment, or last before it. */
+  function step(isLater) {
+    if (!cluster) return;
+    const { at = Infinity } = look;
+    const found = happenings(cluster, at, NEIGHBOURS);
+    const chosen = pick(found, chosenId, at);
+    const place = chosen ? found.indexOf(chosen) : found.length;
+    const next = found[isLater ? place - 1 : chosen?.at_ms === at ? place + 1 : place];
+    if (next) choose(next);
+  }
+
   host.addEventListener("keydown", (event) => {
-    const times = [...host.querySelectorAll("td:first-child button")];
+    const all = [...host.querySelectorAll(".event")];
     const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const next = by && times[times.indexOf(event.target) + by];
-    if (!next || !times.includes(event.target)) return;
+    const next = by && all[all.indexOf(event.target) + by];
+    if (!next || !all.includes(event.target)) return;
     event.preventDefault();
     next.focus();
     next.click();
   });
 
-  return { element: host, draw };
+  return {
+    element: card("", heading("What happened", recording?.button), recording?.element, host),
+    draw,
+    shortcuts: {
+      ArrowLeft: { written: "←", words: "go to what happened before", run: () => step(false) },
+      ArrowRight: { written: "→", words: "go to what happened next", run: () => step(true) },
+    },
+  };
 }
 
 /** The one that was chosen, or the last one before the moment. */
@@ -112,17 +155,29 @@ function pick(found, id, at) {
 
 function comparison(cluster, at, other) {
   const [from, to] = [Math.min(at, other), Math.max(at, other)];
-  const rows = differences(cluster, from, to).map(({ region, changed }) => {
-    const said = changed.slice(0, SAID_MAX);
-    if (changed.length > SAID_MAX) said.push(`${changed.length - SAID_MAX} more changes`);
-    return [
-      region,
-      said.length ? said.map((it) => element("p", {}, it)) : "The same at both moments.",
-    ];
-  });
+  const isBetween = (it) => it.at_ms > from && it.at_ms <= to;
+  const faults = faultTurns(cluster)
+    .filter(isBetween)
+    .map((it) => sentence(cluster, it));
+  const regions = differences(cluster, from, to).map(({ region, changed }) =>
+    changed.length ? changed : [`${region} is the same at both moments`],
+  );
+  const lists = [faults, ...regions]
+    .filter((it) => it.length)
+    .map((all) => {
+      const said = all.slice(0, SAID_MAX);
+      if (all.length > SAID_MAX) said.push(`and ${all.length - SAID_MAX} more`);
+      return element(
+        "ul",
+        {},
+        said.map((it) => element("li", {}, it)),
+      );
+    });
   const times = [from, to].map((ms) => moment(Math.round(ms)));
-  return [
-    element("h3", {}, `From ${times[0]} to ${times[1]}`),
-    table(["Region", "What changed"], rows),
-  ];
+  return element(
+    "div",
+    { class: "comparison" },
+    element("h3", {}, `What changed from ${times[0]} to ${times[1]}`),
+    lists,
+  );
 }

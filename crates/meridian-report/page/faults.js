@@ -2,22 +2,11 @@
 
 import { element, styled } from "./dom.js";
 import { effectWords, placeWords } from "./effects.js";
+import { profile } from "./profiles.js";
 import { count, duration, moment } from "./words.js";
 
 /** With more rows than this, a row is for a kind of fault in all places. */
 const ROWS_MAX = 9;
-
-/** Sets of faults that belong together, from none to many. */
-export const PROFILES = ["instant", "aws-typical", "aws-worst", "adversarial"];
-
-/** The profile that a fault belongs to: its ID is the name of the profile and a number. */
-export function profile({ id }) {
-  return PROFILES.find((it) => id.startsWith(`${it}-`) && /^\d+$/.test(id.slice(it.length + 1)));
-}
-
-/** The profile that is set when a fault of a profile has begun or ended. */
-export const profileAfter = ({ type, fault }) =>
-  profile(fault) && (type === "fault began" ? profile(fault) : "instant");
 
 /** A fault and its place: `us-east-1 – eu-west-1 cut`. */
 const name = ({ fault }) => `${placeWords(fault)} ${effectWords(fault)}`;
@@ -57,14 +46,9 @@ export function faultRows({ faults, toMs }, axis) {
       drawing: element(
         "div",
         {},
-        items.map((item) => bar(item, axis)),
+        items.map((item) => styled(element("i"), axis.place(item))),
       ),
       items,
     };
   });
-}
-
-function bar({ from_ms, to_ms }, axis) {
-  const from = axis.share(from_ms);
-  return styled(element("i"), { "--at": from, "--length": axis.share(to_ms) - from });
 }

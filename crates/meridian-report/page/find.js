@@ -1,9 +1,9 @@
 // Finds a key by its alias, its ID, a state, or by being stuck.
 
-import { keyAlias, keyAt, keysByChange, nameOf } from "./cluster_state.js";
-import { button, element } from "./dom.js";
+import { keyAlias, keyAt, keysByChange } from "./cluster_state.js";
+import { button, element, tag } from "./dom.js";
 import { isAgreed, situation } from "./material.js";
-import { keyName } from "./words.js";
+import { count, keyName } from "./words.js";
 
 /** Results that are shown. */
 const SHOWN = 12;
@@ -52,7 +52,9 @@ export function finder(look) {
   };
   const draw = () => {
     const all = found(cluster, input.value, ms);
-    const rows = all.slice(0, SHOWN).map((life) => element("li", {}, entry(life, choose)));
+    const rows = all
+      .slice(0, SHOWN)
+      .map((life) => element("li", {}, entry(cluster, life, ms, choose)));
     const rest = all.length - rows.length;
     const words = [
       rest > 0 ? `${rest} more.` : !rows.length && "No key fits.",
@@ -94,7 +96,16 @@ export function finder(look) {
   };
 }
 
-function entry(life, choose) {
-  const id = element("code", { class: "soft" }, keyName(life.key));
-  return button([element("b", {}, keyAlias(life) ?? ""), " ", id], () => choose(life));
+function entry(cluster, life, ms, choose) {
+  const spans = keyAt(life, ms);
+  const states = [...new Set(spans.filter(Boolean).map((it) => it.state))];
+  const where = `${states.join(", ")} in ${count(spans.filter(Boolean).length, "region")}`;
+  const parts = [
+    keyAlias(life) && element("b", {}, keyAlias(life), " "),
+    element("code", { class: "soft" }, keyName(life.key), " "),
+    isStuck(cluster, life, spans)
+      ? tag("bad", "stuck")
+      : tag("soft", states.length ? where : "not there"),
+  ];
+  return button(parts, () => choose(life));
 }

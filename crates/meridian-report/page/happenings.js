@@ -1,11 +1,11 @@
 // What happened, in words and in order: calls and their consequences, faults, refusals, and what
 // led to a refusal.
 
-import { faultsAt, keyAlias, keyAt } from "./cluster_state.js";
 import { changes } from "./changes.js";
+import { faultsAt, keyAlias, keyAt } from "./cluster_state.js";
 import { effectWords, placeWords } from "./effects.js";
-import { profile } from "./faults.js";
 import { materialName } from "./material.js";
+import { profile } from "./profiles.js";
 import { timeless } from "./refusals.js";
 import { firstAfter } from "./time.js";
 import { count, duration, keyName, short } from "./words.js";

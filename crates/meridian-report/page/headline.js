@@ -1,7 +1,9 @@
 // The answer first: did it go well, what failed, and how to run it again.
 
+import { card } from "./board.js";
 import { copyButton } from "./copy_button.js";
 import { element, mark } from "./dom.js";
+import { brokenPromise } from "./promises.js";
 import { count } from "./words.js";
 
 /** The verdict on a run in one sentence. */
@@ -20,16 +22,16 @@ export function verdict({ application, cases, violation }) {
 }
 
 /** What there is to say about it: what failed and why, or how much went well. */
-function details({ application, cases, violation }) {
+function details({ application, cases, violation }, go) {
   const failed = cases.filter((it) => it.failure !== null);
-  const why = (...words) => element("p", { class: "why" }, words);
+  const why = (...words) => element("p", {}, words);
   return [
     failed.map((it) => why(element("code", {}, it.name), ` ${it.failure}`)),
     application && element("p", {}, answered(application)),
     application &&
       violation &&
       why(mark(false), "Meridian broke a promise of its own. Please report it."),
-    !application && violation && why(violation.what),
+    violation && brokenPromise(violation, go),
     !application &&
       cases.length > 0 &&
       !failed.length &&
@@ -37,15 +39,17 @@ function details({ application, cases, violation }) {
   ];
 }
 
-export function headline(report) {
+/** `go` shows a moment. A replay that went as it should is first of all about its `trouble`. */
+export function headline(report, go, trouble) {
   const { good, words } = verdict(report);
-  const { name, replay } = report;
-  return element(
-    "header",
-    {},
-    element("p", { class: "name" }, element("b", {}, "Meridian"), ` ${name}`),
-    element("h1", {}, mark(good), words),
-    details(report),
+  const verdictAs = (name) => element(name, {}, mark(good), words);
+  const { replay } = report;
+  return card(
+    "verdict",
+    good && trouble ? element("h1", {}, report.name) : verdictAs("h1"),
+    trouble && element("div", { class: "story" }, trouble),
+    good && trouble && verdictAs("p"),
+    details(report, go),
     replay && again(replay),
   );
 }
@@ -59,6 +63,6 @@ function answered({ answered, requests, refusals }) {
 
 function again(replay) {
   const command = element("code", {}, replay);
-  const copy = copyButton("Copy", replay, () => command);
+  const copy = copyButton("Copy", replay, () => command, { class: "small" });
   return element("div", { class: "again" }, element("span", {}, "Run it again"), command, copy);
 }

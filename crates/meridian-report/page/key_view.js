@@ -1,49 +1,53 @@
 // One key as each of its regions has it at a moment, and what is going on between them.
 
+import { heading } from "./board.js";
 import { keyAlias, keyAt, nameOf, silentAt } from "./cluster_state.js";
-import { button, element, table } from "./dom.js";
-import { isAgreed, matrix, situation } from "./material.js";
-import { keyName, list, short } from "./words.js";
+import { button, element, table, tag } from "./dom.js";
+import { materialColour, matrix, situation } from "./material.js";
+import { count, keyName, list, moment, short } from "./words.js";
 
 const CELLS = {
-  has: ["has it", "good"],
-  missing: ["missing", "bad"],
-  unheard: ["missing", "bad"],
-  none: ["no key", "soft"],
+  has: () => tag("good", "has it"),
+  missing: () => tag("bad", "missing"),
+  unheard: () => [tag("bad", "missing"), element("small", { class: "soft" }, "not heard of it")],
+  none: () => element("span", { class: "soft" }, "no key"),
 };
 
-/** The map, and beside it all about one key. */
-export const beside = (map, key) =>
-  element("div", { class: "now" }, element("section", { class: "map" }, map), key);
+/**
+ * The heading with a button to `find` another key, the table of its materials, and sentences. With an
+ * `other` moment it is a table for each of the two.
+ */
+export function keyView(cluster, life, ms, { find, other } = {}) {
+  if (!life)
+    return [heading("No keys"), element("p", { class: "soft" }, "No region has had a key yet.")];
+  const spansAt = (ms) => cluster.regions.map((_, place) => keyAt(life, ms)[place]);
+  const tableAt = (ms) => keyTable(cluster.regions, life, spansAt(ms));
+  const timed = (ms) => [element("h3", {}, `At ${moment(Math.round(ms))}`), tableAt(ms)];
+  const id = element("code", { class: "soft", title: life.key }, short(keyName(life.key)));
+  const others = [`${count(cluster.keys.size, "key")} `, element("kbd", {}, "/")];
+  return [
+    heading(
+      [nameOf(life), " ", keyAlias(life) && id],
+      cluster.keys.size > 1 && button(others, find, { id: "find", class: "quiet" }),
+    ),
+    other === undefined
+      ? [tableAt(ms), sentences(cluster, life, spansAt(ms), ms)]
+      : [Math.min(ms, other), Math.max(ms, other)].map(timed),
+  ];
+}
 
-/** The heading, which chooses another key, the table of its materials, and sentences. */
-export function keyView(cluster, life, ms, find) {
-  if (!life) return element("p", { class: "soft" }, "There are no keys yet.");
-  const spans = cluster.regions.map((_, place) => keyAt(life, ms)[place]);
-  const isOneState = new Set(spans.filter(Boolean).map((it) => it.state)).size === 1;
-  const agreed = isOneState && isAgreed(cluster.regions, spans);
+function sentences(cluster, life, spans, ms) {
   const silent = silentAt(cluster, ms);
   const told = silent.length
     ? [`Of ${list(silent)}, this is only what was heard last, if anything.`]
     : situation(cluster.regions, life, spans);
-  return [
-    element(
-      "h2",
-      {},
-      nameOf(life),
-      " ",
-      keyAlias(life) &&
-        element("code", { class: "soft", title: life.key }, short(keyName(life.key))),
-      cluster.keys.size > 1 &&
-        button(["other keys ", element("kbd", {}, "/")], find, { id: "find", class: "quiet" }),
-    ),
-    keyTable(cluster.regions, life, spans),
-    ...told.map((it) => element("p", { class: "why" }, it)),
-    agreed && !told.length && element("p", { class: "soft" }, "All its regions say the same."),
-    !isOneState &&
-      !told.length &&
-      element("p", { class: "soft" }, "Each region has a key state of its own."),
-  ];
+  const lines = told.map((it) => element("p", {}, it));
+  if (lines.length) return element("div", { class: "situation" }, lines);
+  const isOneState = new Set(spans.filter(Boolean).map((it) => it.state)).size === 1;
+  const usual = isOneState
+    ? "All its regions say the same."
+    : "Each region has a key state of its own.";
+  return element("p", { class: "soft" }, usual);
 }
 
 /** With more regions than this, each one that has the key gets a row instead of a column. */
@@ -51,8 +55,10 @@ const COLUMNS_MAX = 4;
 
 function keyTable(regions, life, spans) {
   const known = matrix(life, spans);
-  const rows = [states(spans), ...materials(life, known)];
-  if (regions.length <= COLUMNS_MAX) return table(["Region", ...regions], rows);
+  const rows = [states(spans), ...known.map((it) => materialRow(life, it))];
+  if (regions.length <= COLUMNS_MAX) {
+    return element("div", { class: "by-material" }, table(["Region", ...regions], rows));
+  }
   const turned = regions.map((region, at) => [region, ...rows.map((row) => row[at + 1])]);
   return element(
     "div",
@@ -66,28 +72,28 @@ function keyTable(regions, life, spans) {
 }
 
 function states(spans) {
-  const state = (span) => {
-    if (!span) return element("span", { class: "soft" }, "no key");
-    const isUsable = span.state === "Enabled";
-    return [
-      element("span", { class: isUsable ? "" : "bad" }, span.state),
-      span.primary && element("span", { class: "soft" }, ", primary"),
-    ];
-  };
-  return ["Key state", ...spans.map((it) => [state(it)].flat().filter(Boolean))];
+  const state = (span) => [
+    element("span", { class: span.state === "Enabled" ? "" : "bad" }, span.state),
+    span.primary && element("span", { class: "soft" }, ", primary"),
+  ];
+  return ["Key state", ...spans.map((it) => (it ? state(it) : CELLS.none()))];
 }
 
-function materials(life, known) {
-  return known.map((row) => [
+function materialRow(life, { id, name, state, words, cells, notes }) {
+  const isPending = state.startsWith("PENDING");
+  const looks = `material ${materialColour(life, id)}${isPending ? " pending" : ""}`;
+  // AWS's name of the state is long, and may break after any word.
+  const named = state.split(/(?<=_)/).map((it) => [it, element("wbr")]);
+  return [
     [
-      element("b", { class: `material m${life.materials.indexOf(row.id) % 6}` }, row.name),
-      element("code", { class: "soft", title: row.id }, short(row.id)),
-      ` ${row.words}`,
+      element("b", { class: looks }, name),
+      `${words} `,
+      id && element("code", { class: "soft", title: id }, short(id)),
+      isPending && element("code", { class: "soft state" }, named),
     ],
-    ...row.cells.map((it, place) => [
-      element("span", { class: CELLS[it][1] }, CELLS[it][0]),
-      it === "unheard" && element("small", { class: "soft" }, "not heard of it"),
-      row.notes[place].map((note) => element("small", { class: "soft" }, note)),
+    ...cells.map((it, place) => [
+      CELLS[it](),
+      notes[place].map((note) => element("small", { class: "soft" }, note)),
     ]),
-  ]);
+  ];
 }

@@ -1,12 +1,9 @@
 // The life of a key: what it was in each region, from when to when.
 
+import { nameOf } from "./cluster_state.js";
 import { element, styled } from "./dom.js";
-import { isBefore, materialName } from "./material.js";
+import { isBefore, materialColour, materialName, spanLabels } from "./material.js";
 import { duration, moment, short } from "./words.js";
-
-export const LEGEND =
-  "M1 is the first key material of a key. A line on top marks the primary region. " +
-  "A hatched key cannot be used. Dots below mark a region that the others wait for.";
 
 /** Bars in a row, at most. */
 const BARS_MAX = 800;
@@ -14,18 +11,6 @@ const BARS_MAX = 800;
 const WORDS_MIN = 0.03;
 /** Every change takes a moment to arrive. That is shown from this share of the axis on. */
 const BEHIND_MIN = 0.005;
-
-/** The words on a span, the most important ones first. What is usual is not said. */
-export function spanLabels(key, span) {
-  const materials = [span.current, span.rotating_to].filter(Boolean);
-  return [
-    materials.map((id) => materialName(key, id)).join(" → "),
-    span.state !== "Enabled" && span.state,
-    span.isBehind && "behind",
-    span.lacks && `lacks ${materialName(key, span.lacks)}`,
-    span.primary && "primary",
-  ].filter(Boolean);
-}
 
 /** All about a span. */
 export function spanWords(key, region, span) {
@@ -35,19 +20,23 @@ export function spanWords(key, region, span) {
     `${moment(span.from_ms)}, for ${duration(span.to_ms - span.from_ms)}`,
     span.current ? `Encrypts under ${material(span.current)}` : "Has no material that encrypts",
     span.rotating_to && `A rotation to ${material(span.rotating_to)} is under way`,
+    span.next && `Has ${material(span.next)} for the next rotation`,
     span.lacks && `Has not imported ${material(span.lacks)}`,
     span.isBehind && "Has not heard the newest changes",
   ].filter(Boolean);
 }
 
-/** Spans in a row that look the same are one. The last one ends with what is known. */
-export function merged(spans, endMs) {
+/** What the bar of a span shows, and the line below it. */
+const BAR = ["state", "primary", "current", "rotating_to", "lacks", "isBehind"];
+const LINE = ["next", "lacks", "isBehind"];
+const NO_WAIT = { lacks: undefined, isBehind: undefined };
+
+/** Spans in a row that are the same in these fields are one. The last one ends with what is known. */
+function merged(spans, fields, endMs) {
   const found = [];
   for (const span of spans) {
     const last = found.at(-1);
-    const isSame = ["state", "primary", "current", "rotating_to", "lacks", "isBehind"].every(
-      (it) => last?.[it] === span[it],
-    );
+    const isSame = last && fields.every((it) => last[it] === span[it]);
     const to_ms = Math.min(span.to_ms, endMs);
     if (isSame && last.to_ms === span.from_ms) last.to_ms = to_ms;
     else found.push({ ...span, to_ms });
@@ -72,40 +61,58 @@ export function withDelays({ spans }, minMs, endMs) {
   return spans.map((it) => it.flatMap(split));
 }
 
-/** A row of a picture for each region that has had the key. */
+/** For each region that has had the key, a function that makes its row of a picture. */
 export function lifeRows(cluster, key, axis) {
   const all = withDelays(key, BEHIND_MIN * (axis.toMs - axis.fromMs), cluster.toMs);
-  return cluster.regions.flatMap((region, place) => {
-    const spans = merged(all[place] ?? [], cluster.toMs);
-    return spans.length ? [row(key, region, spans, axis)] : [];
-  });
+  return all.flatMap(
+    (spans, place) => () => row(key, cluster.regions[place], spans, axis, cluster.toMs),
+  );
 }
 
-function row(key, region, spans, axis) {
-  const shown = spans.filter((span) => axis.shows(span));
-  const place = (ms) => Math.floor(axis.share(ms) * BARS_MAX);
-  // A bar that the next one covers is left out.
-  const seen = shown.filter((it, at) => place(it.from_ms) !== place(shown[at + 1]?.from_ms));
-  const bars = seen.map((span) => {
-    const material = span.current ? `m${key.materials.indexOf(span.current) % 6}` : "none";
-    const looks = [
-      material,
-      span.primary && "primary",
-      span.state !== "Enabled" && "unusable",
-      (span.lacks || span.isBehind) && "late",
-    ];
-    const from = axis.share(span.from_ms);
-    const length = axis.share(span.to_ms) - from;
-    const labels = length > WORDS_MIN && spanLabels(key, span).map((it) => element("span", {}, it));
-    const made = element("div", { class: looks.filter(Boolean).join(" ") }, labels);
-    return styled(made, { "--at": from, "--length": length });
-  });
+function row(key, region, spans, axis, endMs) {
+  const shown = (fields) => merged(spans, fields, endMs).filter(axis.shows);
+  // A short wait has no words, and would only make the bar repeat its own.
+  const long = shown(BAR).map((it) => (hasWords(it, axis) ? it : { ...it, ...NO_WAIT }));
+  const bars = visible(merged(long, BAR, endMs), axis).map((it, at, all) =>
+    bar(key, it, all[at - 1], axis),
+  );
+  const lines = visible(shown(LINE), axis).map((it) => line(key, it, axis));
   return {
     kind: "life",
-    label: element("span", { class: "region" }, region),
-    drawing: element("div", {}, bars),
+    label: [element("span", { class: "region" }, region), element("span", {}, nameOf(key))],
+    drawing: element("div", {}, bars, lines),
     get items() {
-      return shown.map((span) => ({ ...span, words: () => spanWords(key, region, span) }));
+      const words = (span) => () => spanWords(key, region, span);
+      return shown([...BAR, ...LINE]).map((span) => ({ ...span, words: words(span) }));
     },
   };
+}
+
+/** A span that the next one would cover is left out. */
+function visible(spans, axis) {
+  const place = (ms) => Math.floor(axis.share(ms) * BARS_MAX);
+  return spans.filter((it, at) => place(it.from_ms) !== place(spans[at + 1]?.from_ms));
+}
+
+const hasWords = (span, axis) => axis.share(span.to_ms) - axis.share(span.from_ms) > WORDS_MIN;
+
+function bar(key, span, before, axis) {
+  const looks = [
+    `span ${materialColour(key, span.current)}`,
+    span.current !== before?.current && "first",
+    span.primary && "primary",
+    span.state !== "Enabled" && "unusable",
+  ];
+  const labels = hasWords(span, axis) ? spanLabels(key, span) : [];
+  const words = labels.map((it) => element("span", {}, it));
+  return styled(
+    element("div", { class: looks.filter(Boolean).join(" ") }, words),
+    axis.place(span),
+  );
+}
+
+/** Below the bar: the material that comes next, or that the others wait for this region. */
+function line(key, span, axis) {
+  const looks = span.lacks || span.isBehind ? "late" : span.next && materialColour(key, span.next);
+  return looks && styled(element("div", { class: `next ${looks}` }), axis.place(span));
 }

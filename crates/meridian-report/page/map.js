@@ -17,6 +17,9 @@ import { count } from "./words.js";
 /** Links that are put into words below the map, at most. */
 const UNSAID_MAX = 4;
 
+/** With more links than this, those without a fault are drawn thinly. */
+const CROWDED = 15;
+
 /**
  * An empty map. `draw` shows a cluster at a moment, with `nodes` by region if they are known. What is
  * on it can be pressed if `press` is there: it gets the ID, such as `eu-west-1/2`, and the element.
@@ -59,6 +62,7 @@ export function regionMap({ press, hasTable = true } = {}) {
         taken,
       ),
     );
+    picture.classList.toggle("crowded", links.length > CROWDED);
     picture.setAttribute("viewBox", `0 0 ${width} ${height}`);
     picture.setAttribute(
       "aria-label",

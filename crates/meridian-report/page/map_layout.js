@@ -12,22 +12,22 @@ export function layout(count, width) {
 }
 
 /** How far the places of a ring are above and below its middle. */
-const DOWN = [0, 0, 0, 92, 84, 100, 112, 128, 132];
+const DOWN = [0, 0, 0, 84, 84, 100, 112, 128, 132];
 
 function ring(count, width) {
-  const radius = count > 5 ? 24 : 31;
-  const across = Math.min(width / 2 - 50, 210);
+  const radius = count > 5 ? 24 : 33;
+  const across = Math.min(width / 2 - 44, 170);
   // Names with more lines than usual reach into the free space around the map.
-  const [top, bottom] = [radius + 32, radius + 54];
+  const [top, bottom] = [radius + 64, radius + 46];
   const down = DOWN[count];
   // The names of eight would touch if two of them were side by side.
   const turned = count === RING_MAX ? 0 : 1 / count;
+  const angleOf = (at) => ((2 * at) / count - turned - 1 / 2) * Math.PI;
   const places = Array.from({ length: count }, (_, at) => {
-    const angle = ((2 * at) / count - turned - 1 / 2) * Math.PI;
-    const [x, y] = count === 1 ? [0, 0] : [Math.cos(angle), Math.sin(angle)];
+    const [x, y] = count === 1 ? [0, 0] : [Math.cos(angleOf(at)), Math.sin(angleOf(at))];
     return {
       x: width / 2 + x * across,
-      y: top + down + y * down,
+      y: top + (y - Math.sin(angleOf(0))) * down,
       names: y < 0.01 ? "above" : "below",
     };
   });

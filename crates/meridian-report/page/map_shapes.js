@@ -14,6 +14,7 @@ const LINE = 15;
 
 /** Faults under the name of a region, at most. */
 const LINES_MAX = 2;
+const LETTERS_MAX = 24;
 
 /** Lines beside a region, at most: the next region is below. */
 const LINES_BESIDE = 3;
@@ -90,28 +91,27 @@ const line = (from, to) => `M${point(from)}L${point(to)}`;
 const point = ({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`;
 
 export function regionItem(
-  { id, words: faulty, isDown, key, material },
+  { id, words: faulty, isDown, key, material, colour },
   place,
   { radius, width },
   nodes,
 ) {
   const words = wrongWith(nodes ?? [], faulty);
-  const faults = words.slice(0, LINES_MAX);
+  const faults = words.slice(0, LINES_MAX).map(brief);
   if (words.length > LINES_MAX) faults[LINES_MAX - 1] = `${words.length - LINES_MAX + 1} more`;
-  const hue = key && (material < 0 ? " none" : ` m${material % 6}`);
   // Without nodes there is room for the material in the region itself.
-  const inside = nodes?.length || !(material >= 0) ? undefined : `M${material + 1}`;
-  const role = (key ?? []).map((it) => (it === inside ? "" : it.replace(`${inside} · `, "")));
+  const inside = nodes?.length ? undefined : material;
+  const role = key !== inside && key?.replace(`${inside} · `, "");
   const lines = [
     [id, "name"],
-    ...role.filter(Boolean).map((it) => [it, "key"]),
+    ...(role ? [[role, "key"]] : []),
     ...faults.map((it) => [it, "what"]),
   ];
   return {
     id,
-    kind: `region${isDown ? " down" : ""}${hue ?? ""}`,
+    kind: `region${isDown ? " down" : ""} ${colour ?? "none"}`,
     inside,
-    told: lines.map(([words]) => words).join(" "),
+    told: [...lines.map(([words]) => words), ...(inside ? [inside] : [])].join(" "),
     lines: isBeside(place) ? lines.slice(0, LINES_BESIDE) : lines,
     ...place,
     radius,
@@ -120,9 +120,12 @@ export function regionItem(
   };
 }
 
+/** Without the details, if they would run into the words of the next region. */
+const brief = (words) => (words.length > LETTERS_MAX ? words.replace(/ \(.*\)/, "") : words);
+
 /** A ring that spreads from a region when the key changes there. */
-export function newsItem({ id, changed, material }, { x, y }, radius) {
-  return { id, changed, kind: `news m${Math.max(0, material) % 6}`, x, y, radius };
+export function newsItem({ id, changed, colour }, { x, y }, radius) {
+  return { id, changed, kind: `news ${colour}`, x, y, radius };
 }
 
 export function newsShapes({ x, y, radius }) {
@@ -142,7 +145,7 @@ function wrongWith(nodes, faulty) {
   ];
 }
 
-export function regionShapes({ x, y, radius, names, lines, width, inside }) {
+export function regionShapes({ x, y, radius, names, lines, width, inside, nodes }) {
   const [aside, anchor] = { left: [-radius - 8, "end"], right: [radius + 8, "start"] }[names] ?? [
     0,
     "middle",
@@ -150,13 +153,14 @@ export function regionShapes({ x, y, radius, names, lines, width, inside }) {
   const first = { above: -radius - 9 - (lines.length - 1) * LINE, below: radius + 18 }[names] ?? 4;
   return [
     drawn("circle", { cx: x, cy: y, r: radius }),
-    inside && drawn("text", { x, "y": y + 5, "text-anchor": "middle", "class": "inside" }, inside),
+    nodes.length > 1 && drawn("polygon", { class: "group", points: nodes.map(point).join(" ") }),
     lines.map(([words, kind], at) => {
       const half = anchor === "middle" ? sizeOf([words]).width / 2 : -Infinity;
       const within = Math.min(Math.max(x + aside, half), width - half);
       const place = { "x": within, "y": y + first + at * LINE, "text-anchor": anchor };
       return drawn("text", { ...place, class: kind }, `${words} `);
     }),
+    inside && drawn("text", { x, "y": y + 5, "text-anchor": "middle", "class": "inside" }, inside),
   ];
 }
 
@@ -170,12 +174,12 @@ function nodeItem({ id, leads, answers, behind, told }, at, count, { x, y }, rad
     x: x + Math.cos(angle) * away,
     y: y + Math.sin(angle) * away,
     reach: radius * 0.42,
-    radius: radius * (leads ? 0.2 : 0.17),
+    radius: radius * 0.17,
   };
 }
 
 export function nodeShapes({ x, y, radius, reach, told }) {
-  const [a, b] = [radius * 0.7, -radius * 0.7];
+  const [a, b] = [radius * 0.55, -radius * 0.55];
   return [
     drawn("circle", { class: "reach", cx: x, cy: y, r: reach }, drawn("title", {}, told)),
     drawn("circle", { class: "dot", cx: x, cy: y, r: radius }),

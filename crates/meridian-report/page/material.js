@@ -7,6 +7,24 @@ export function materialName(life, id) {
   return `M${life.materials.indexOf(id) + 1}`;
 }
 
+/** The class that gives a material its colour. */
+export function materialColour(life, id) {
+  return id ? `m${life.materials.indexOf(id) % 6}` : "none";
+}
+
+/** The words on a span, the most important ones first. What is usual is not said. */
+export function spanLabels(life, span) {
+  const materials = [span.current, span.rotating_to].filter(Boolean);
+  return [
+    span.state === "Enabled"
+      ? materials.map((id) => materialName(life, id)).join(" → ")
+      : span.state,
+    span.isBehind && "behind",
+    span.lacks && `lacks ${materialName(life, span.lacks)}`,
+    span.primary && "primary",
+  ].filter(Boolean);
+}
+
 const STATES = {
   CURRENT: "encrypts",
   NON_CURRENT: "opens old ciphertexts",
@@ -14,10 +32,13 @@ const STATES = {
   PENDING_MULTI_REGION_IMPORT_AND_ROTATION: "waits for every region",
 };
 
+/** With more old materials than this, those of which there is nothing to say share a row. */
+const OLD_MAX = 2;
+
 /** A row for each material that a region knows, and a cell for each region. */
 export function matrix(life, spans) {
   const known = life.materials.filter((id) => spans.some((it) => it && materialIn(it, id)));
-  return known.map((id) => {
+  const rows = known.map((id) => {
     const author = spans.find((it) => it?.snapshot.author);
     const told = materialIn(author, id) ?? spans.map((it) => materialIn(it, id)).find(Boolean);
     return {
@@ -29,6 +50,18 @@ export function matrix(life, spans) {
       notes: spans.map((span) => notes(materialIn(span, id), told)),
     };
   });
+  const isUsual = (cell) => cell === "has" || cell === "none";
+  const old = rows.filter(
+    (it) => it.state === "NON_CURRENT" && it.cells.every(isUsual) && !it.notes.flat().length,
+  );
+  if (old.length <= OLD_MAX) return rows;
+  const shared = {
+    ...old[0],
+    id: undefined,
+    name: `${old.length} older`,
+    words: "open old ciphertexts",
+  };
+  return [shared, ...rows.filter((it) => !old.includes(it))];
 }
 
 function materialIn(span, id) {
@@ -61,6 +94,9 @@ export function situation(regions, life, spans) {
     return [
       spans.some(Boolean) ? "No region is primary." : "No region has the key at this moment.",
     ];
+  const primaries = regions.filter((_, at) => spans[at]?.primary);
+  if (primaries.length > 1)
+    return [`${list(primaries)} each take themselves for the primary region.`];
   const { snapshot } = spans[author];
   const members = Object.keys(snapshot.replicas);
   const others = members.map((name) => regions.indexOf(name));
@@ -139,6 +175,7 @@ export function isBefore(one, other) {
 export function isAgreed(regions, spans) {
   const author = spans.find((it) => it?.snapshot.author);
   if (!author) return !spans.some(Boolean);
+  if (spans.filter((it) => it?.primary).length > 1) return false;
   const others = Object.keys(author.snapshot.replicas).map((name) => spans[regions.indexOf(name)]);
   return others.every((it) => it && !isBefore(it.snapshot.version, author.snapshot.version));
 }

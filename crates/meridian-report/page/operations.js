@@ -1,7 +1,7 @@
 // What each call is given, by AWS's name of its operation, and its words in a scenario.
 
 import { keyAlias } from "./cluster_state.js";
-import { profile, profileAfter } from "./faults.js";
+import { profile, profileAfter } from "./profiles.js";
 import { sample } from "./samples.js";
 import { keyName } from "./words.js";
 import { span } from "./writing.js";

@@ -12,6 +12,9 @@ const REACH = 0.015;
 /** Words further along the axis would run into what stands at its end. */
 const WORDS_UNTIL = 0.95;
 
+/** The share of the axis that the words of a mark take. */
+const COVERS = 0.11;
+
 /**
  * An empty picture. `draw` shows rows: each has a `label`, a `drawing`, perhaps something at the
  * `end`, and `items`, which are spans with `words()`: a heading and lines. `mark` shows moments that
@@ -31,6 +34,7 @@ export function picture(name, moves) {
   follow(drawn, note, shown, moves);
 
   function draw(axis, rows, end) {
+    stage.hidden = asTable.hidden = !rows.length;
     const plots = rows.map((row) => element("div", { class: "plot" }, row.drawing));
     Object.assign(shown, { axis, rows, plots });
     drawn.replaceChildren(
@@ -53,16 +57,27 @@ export function picture(name, moves) {
     const within = marks.filter(({ ms }) => ms >= axis.fromMs && ms <= axis.toMs);
     const side = ({ ms }) => (axis.share(ms) > 0.5 ? "last" : "");
     show(marked, ...within.map((it) => line(axis, `mark ${it.kind ?? ""} ${side(it)}`, it)));
+    // The words of the first mark stand among those of the axis, towards the middle.
+    const at = within[0] && axis.share(within[0].ms) + (side(within[0]) ? -COVERS : COVERS) / 2;
+    for (const it of drawn.querySelectorAll(".tick")) {
+      it.classList.toggle("covered", Math.abs(it.style.getPropertyValue("--at") - at) < COVERS);
+    }
   }
 
-  const stage = element("div", { class: "stage" }, drawn, note);
-  return { element: stage, draw, mark, asTable: tableOf(shown) };
+  const stage = element("div", { class: "stage", hidden: true }, drawn, note);
+  const asTable = tableOf(shown);
+  return { element: stage, draw, mark, asTable };
 }
 
 /** What is shown when somebody opens this, as a table. It stands still while it is read. */
 function tableOf(shown) {
   const host = element("div", {});
-  const made = element("details", {}, element("summary", { class: "soft" }, "As a table"), host);
+  const made = element(
+    "details",
+    { hidden: true },
+    element("summary", { class: "soft" }, "As a table"),
+    host,
+  );
   made.addEventListener("toggle", () => {
     const items = made.open ? shown.rows.flatMap((row) => row.items) : [];
     const rows = items.map((item) => {

@@ -37,46 +37,28 @@ export function wholePromises(promises) {
   return whole;
 }
 
-/**
- * One line that unfolds; open, with the causes in front, if a promise is broken. `go` shows a moment.
- */
-export function promisesSection({ promises, violation }, go) {
+/** One line that unfolds. */
+export function promisesSection({ promises, violation }) {
   const all = wholePromises(promises);
   const tested = all.filter((it) => it.checked).length;
   const line = violation
-    ? [mark(false), `Meridian broke a promise: ${violation.promise}`]
-    : [
-        mark(true),
-        `Meridian kept its ${count(all.length, "promise")}, ${tested} of them put to the test`,
-      ];
-  return folded(
-    line,
-    () => [violation && causes(violation, go), list(all)].filter(Boolean),
-    Boolean(violation),
-  );
+    ? `Meridian's ${count(all.length, "promise")}`
+    : `Meridian kept its ${count(all.length, "promise")}, ${tested} of them put to the test`;
+  return folded(line, () => list(all));
 }
 
-function causes({ promise, what, at_ms, key, causes }, go) {
-  const rows = causes.map((it) => [
-    it.at_ms !== null && button(moment(it.at_ms), () => go(it.at_ms), { class: "quiet" }),
-    it.what,
-    String(it.line),
-  ]);
-  return element(
-    "div",
-    {},
-    element(
-      "p",
-      {},
-      `${MEANINGS[promise] ?? ""} Not so at ${moment(at_ms)}: `,
-      element("strong", {}, what),
-    ),
+/** How a promise was broken, and what led to it. `go` shows a moment. */
+export function brokenPromise({ promise, what, at_ms, key, causes }, go) {
+  const link = (ms) => button(moment(ms), () => go(ms), { class: "link" });
+  const rows = causes.map((it) => [it.at_ms !== null && link(it.at_ms), it.what, String(it.line)]);
+  return [
+    element("p", {}, `${MEANINGS[promise] ?? ""} Not so at `, link(at_ms), `: ${what}`),
     key &&
       !what.includes(key) &&
       element("p", {}, "It is about the key ", element("code", {}, key), "."),
     rows.length > 0 && element("h2", {}, "What led to it"),
     rows.length > 0 && table(["Time", "What happened", "Line"], rows),
-  );
+  ];
 }
 
 function list(promises) {

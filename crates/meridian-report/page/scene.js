@@ -3,9 +3,8 @@
 
 import { faultsAt, keyAt } from "./cluster_state.js";
 import { bySite, effectWords, way } from "./effects.js";
-import { profile } from "./faults.js";
-import { spanLabels } from "./keys.js";
-import { isBefore } from "./material.js";
+import { isBefore, materialColour, materialName, spanLabels } from "./material.js";
+import { profile } from "./profiles.js";
 import { count, list } from "./words.js";
 
 /** With fewer links than this, each one says everything itself. */
@@ -39,15 +38,13 @@ export function scene(cluster, ms, life) {
 /** How long a change of the key is new. */
 const NEW_MS = 1000;
 
-/** What a region says of the key: words, and the number of the material that encrypts. */
+/** What a region says of the key: words, and the material that encrypts. */
 function keyIn(life, span, ms) {
   if (!span) return {};
-  const labels = spanLabels(life, span);
-  const usual = labels.filter((it) => it !== span.state);
-  const states = labels.filter((it) => it === span.state);
   return {
-    key: [usual.join(" · "), ...states],
-    material: life.materials.indexOf(span.current),
+    key: spanLabels(life, span).join(" · "),
+    material: span.current && materialName(life, span.current),
+    colour: materialColour(life, span.current),
     changed: !span.isOlder && ms - span.from_ms < NEW_MS ? span.from_ms : undefined,
   };
 }

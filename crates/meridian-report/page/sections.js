@@ -1,14 +1,15 @@
 // The whole page of a run, and the parts of it that most readers leave folded.
 
-import { advice } from "./application.js";
+import { advice, operations } from "./application.js";
+import { backToNow, bar, beside, board, card, heading } from "./board.js";
 import { addCalls } from "./calls.js";
 import { learn, nothing } from "./cluster_state.js";
-import { element, folded, show, table } from "./dom.js";
+import { element, folded, table, update } from "./dom.js";
 import { effectWords, placeWords } from "./effects.js";
 import { eventList } from "./event_list.js";
 import { finder } from "./find.js";
 import { headline } from "./headline.js";
-import { beside, keyView } from "./key_view.js";
+import { keyView } from "./key_view.js";
 import { looking } from "./look.js";
 import { regionMap } from "./map.js";
 import { promisesSection } from "./promises.js";
@@ -21,51 +22,60 @@ import { count, duration, grouped, list, moment } from "./words.js";
 export function sections(report) {
   const cluster = clusterOf(report);
   const look = looking(() => draw());
-  const { violation } = report;
-  const time = timeline(look, { isLive: false });
+  const { application, violation } = report;
+  const time = timeline(look, { isLive: false, title: title(report) });
   const events = eventList(look);
-  const keys = element("section", { class: "key" });
+  const keys = card("key");
   const map = regionMap();
+  const when = element("small", { class: "soft" });
+  const top = element("header", { class: "bar" });
   const finding = finder(look);
   const find = () => finding.open(cluster, look.at ?? cluster.toMs);
+  const toEnd = () => look.set({ at: undefined, other: undefined });
+  const keyboard = shortcuts(
+    { "/": { words: "find a key", run: find }, ...events.shortcuts, ...time.shortcuts },
+    toEnd,
+  );
   const draw = () => {
     const key = chosenKey(cluster, look, violation);
     const marks = violation ? [{ ms: violation.at_ms, words: "broken here" }] : [];
     Array.from(time.drawing(cluster, key, marks));
     events.draw(cluster);
     const ms = look.at ?? cluster.toMs;
-    const at = look.at === undefined ? "At the end of the run" : `At ${moment(Math.round(ms))}`;
-    show(
-      keys,
-      key && keyView(cluster, key, ms, find),
-      element("p", { class: "soft" }, key ? at : "No region has had a key."),
+    const name = element("span", { class: "run soft" }, report.name);
+    const back = look.at !== undefined && backToNow("Back to the end", toEnd);
+    update(
+      top,
+      bar(name, back, () => keyboard.showModal()),
     );
+    update(when, look.at === undefined ? "At the end of the run" : `At ${moment(Math.round(ms))}`);
+    update(keys, keyView(cluster, key, ms, { find, other: look.other }));
     map.draw(cluster, ms, { key });
   };
   const go = (ms) => {
     look.set({ at: ms, other: undefined });
-    time.element.scrollIntoView({ behavior: "smooth", block: "center" });
+    time.element.scrollIntoView({ behavior: "smooth" });
   };
-  const promises = promisesSection(report, go);
-  // The first section says what happened, and is all that one needs for the picture.
+  // The first part of a story says what happened, and is all that one needs for the picture.
   const [, happened, ...story] = report.story?.split(/^## /m) ?? [];
+  const trouble = happened && prose(happened).slice(1);
+  const told = (part) => card("story", prose(`## ${part}`));
+  const regions = card("map", heading("Regions", when), map.element);
   draw();
   return [
-    headline(report),
+    top,
     element(
       "main",
       {},
-      // What went wrong comes first.
-      violation && element("section", { class: "rest" }, promises),
-      happened && element("section", { class: "story" }, prose(`## ${happened}`)),
-      element("section", {}, element("h2", {}, title(report)), time.element, events.element),
-      beside(map.element, keys),
-      story.map((it) => element("section", { class: "story" }, prose(`## ${it}`))),
-      report.application && advice(report.application),
-      element(
-        "section",
-        { class: "rest" },
-        !violation && promises,
+      headline(report, go, trouble),
+      board([time.element, beside(regions, keys)], events.element),
+      story.length > 0 && element("div", { class: "stories" }, story.map(told)),
+      application && advice(application),
+      card(
+        "rest",
+        application?.operations.length > 0 &&
+          folded("All operations as a table", () => operations(application)),
+        promisesSection(report),
         cluster.faults.length > 0 &&
           folded(count(cluster.faults.length, "fault"), () => faults(cluster.faults)),
         report.unknown.length > 0 &&
@@ -78,10 +88,8 @@ export function sections(report) {
     ),
     footer(report),
     finding.element,
-    shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, () =>
-      look.set({ at: undefined, other: undefined }),
-    ),
-  ].filter(Boolean);
+    keyboard,
+  ];
 }
 
 /** What the events of a run say, with its calls. */
@@ -110,10 +118,7 @@ function chosenKey({ keys }, look, violation) {
   return keys.get(look.key) ?? keys.get(violation?.key) ?? busiest[0];
 }
 
-function title({ application, story }) {
-  if (application) return "What your application saw";
-  return story ? "In the regions" : "What happened";
-}
+const title = ({ application }) => (application ? "What your application saw" : "Timeline");
 
 function faults(faults) {
   const rows = faults.map((it) => [

@@ -3,33 +3,37 @@
 import { element } from "./dom.js";
 
 const READING = [
-  ["← → ↑ ↓", "read a picture that is in focus"],
-  ["Enter", "go to the moment that is read; with Shift, compare it with the one before"],
+  ["Tab", "go to the map, the timeline or the list; the arrow keys move within them"],
+  ["Enter", "in the timeline: go to that moment; with Shift, compare it with the one before"],
   ["Esc", "go back to the newest moment"],
   ["?", "show this list"],
 ];
 
 /** Listens for keys; `actions` has for each one what it does, in words, and a function. */
 export function shortcuts(actions, leave) {
-  const own = Object.entries(actions).map(([key, { words }]) => [key, words]);
+  const own = Object.entries(actions).map(([key, { written, words }]) => [written ?? key, words]);
   const rows = [...own, ...READING].map(([keys, words]) =>
     element("div", {}, element("dt", {}, element("kbd", {}, keys)), element("dd", {}, words)),
   );
-  const dialog = element("dialog", { "aria-label": "Keys" }, element("dl", {}, rows));
+  const dialog = element(
+    "dialog",
+    { "class": "shortcuts", "aria-label": "Keyboard" },
+    element("h2", {}, "Keyboard"),
+    element("dl", {}, rows),
+  );
   dialog.addEventListener("click", () => dialog.close());
+  const all = { ...actions, "?": { run: () => dialog.showModal() } };
   addEventListener("keydown", (event) => {
-    if (event.ctrlKey || event.metaKey || event.altKey || isWriting(event.target)) return;
-    if (!dialog.isConnected || document.querySelector("dialog[open]")) return;
-    const { run } = (!event.defaultPrevented && actions[event.key]) || {};
-    if (!run && event.key !== "?" && event.key !== "Escape") return;
+    if (event.ctrlKey || event.metaKey || event.altKey || hasOwnKeys(event.target)) return;
+    if (!dialog.isConnected || document.querySelector("dialog[open], :popover-open")) return;
     if (event.key === "Escape") return leave();
+    if (event.defaultPrevented || !all[event.key]) return;
     event.preventDefault();
-    if (run) run();
-    else dialog.showModal();
+    all[event.key].run();
   });
   return dialog;
 }
 
 /** The field of a dialog has the focus for a moment longer than the dialog is open. */
-const isWriting = (target) =>
-  target.matches?.("input, textarea, select") && !target.closest("dialog");
+const hasOwnKeys = (target) =>
+  target.matches?.("input:not([type=checkbox]), select, pre") && !target.closest("dialog");

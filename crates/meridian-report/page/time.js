@@ -11,10 +11,13 @@ const TICKS_MAX = 9;
 /** From moments to shares of the axis, and back. */
 export function axis(fromMs, toMs) {
   const length = Math.max(toMs - fromMs, 1);
+  const share = (ms) => Math.min(1, Math.max(0, (ms - fromMs) / length));
   return {
     fromMs,
     toMs,
-    share: (ms) => Math.min(1, Math.max(0, (ms - fromMs) / length)),
+    share,
+    /** Where a span is, for the style sheet. */
+    place: (it) => ({ "--at": share(it.from_ms), "--length": share(it.to_ms) - share(it.from_ms) }),
     moment: (share) => fromMs + share * length,
     /** Does any of this show? */
     shows: (span) => span.from_ms <= toMs && span.to_ms >= fromMs,

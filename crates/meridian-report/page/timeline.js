@@ -1,17 +1,29 @@
 // Everything over time: faults, calls, and the life of the chosen key. A click goes to a moment.
 
+import { card, heading } from "./board.js";
 import { callRows } from "./call_rows.js";
 import { button, element, update } from "./dom.js";
 import { faultRows } from "./faults.js";
-import { LEGEND, lifeRows } from "./keys.js";
+import { lifeRows } from "./keys.js";
 import { lanesOf } from "./lanes.js";
 import { picture } from "./picture.js";
 import { panned, shownTime, zoomed } from "./shown_time.js";
 import { axis } from "./time.js";
 import { duration, moment } from "./words.js";
 
-/** A timeline. `drawing(cluster, life)` is a generator that shows it part by part. */
-export function timeline(look, { isLive }) {
+const CALLS_LEGEND = { answered: "answered", refused: "refused", unknown: "without an answer" };
+const LIFE_LEGEND = {
+  primary: "primary",
+  unusable: "cannot be used",
+  pending: "has the next material",
+  late: "the others wait for it",
+};
+
+/**
+ * A timeline. `drawing(cluster, life)` is a generator that shows it part by part. `withoutCalls`
+ * stands below it as long as the cluster has had none.
+ */
+export function timeline(look, { isLive, title, withoutCalls }) {
   let cluster;
   let key;
   /** What the rows show: they stay while only the moment moves. */
@@ -30,7 +42,7 @@ export function timeline(look, { isLive }) {
     look.set(isSecond ? { other: ms } : { key, at: ms, other: undefined, to }, how);
   };
   const drawn = picture("Faults, calls and the life of a key over time", { choose, zoom, pan });
-  const legend = element("p", { class: "legend" });
+  const legend = element("p", { class: "legend" }, "Reading the past …");
   const tool = (sign, words, run) => ({ sign, words, run: () => cluster && run() });
   const shortcuts = {
     ",": tool("‹", "show earlier time", () => pan(-0.5)),
@@ -39,9 +51,10 @@ export function timeline(look, { isLive }) {
     ".": tool("›", "show later time", () => pan(0.5)),
   };
   const buttons = Object.entries(shortcuts).map(([key, { sign, words, run }]) =>
-    button(sign, run, { "aria-label": words, "title": `${words} (${key})` }),
+    button(sign, run, { "class": "small", "aria-label": words, "title": `${words} (${key})` }),
   );
-  const tools = element("div", { class: "tools" }, buttons);
+  const length = element("small", { class: "soft" });
+  const empty = element("p", { class: "empty soft", hidden: true }, withoutCalls);
 
   function* drawingRows(time, life) {
     yield "lanes";
@@ -49,15 +62,27 @@ export function timeline(look, { isLive }) {
     yield "calls";
     const calls = callRows(lanes, time, cluster.refusals);
     yield "life";
-    const lives = life ? lifeRows(cluster, life, time) : [];
+    const lives = [];
+    for (const make of life ? lifeRows(cluster, life, time) : []) {
+      yield "region";
+      lives.push(make());
+    }
     yield "picture";
     const rows = [...faultRows(cluster, time), ...calls, ...lives];
     drawn.draw(time, rows, calls.length ? "answered" : "");
-    update(legend, calls.length > 0 && samples(), lives.length > 0 && LEGEND);
+    update(length, duration(Math.round((time.toMs - time.fromMs) / 100) * 100));
+    update(legend, samples({ ...(calls[0] && CALLS_LEGEND), ...(lives[0] && LIFE_LEGEND) }));
+    empty.hidden = !withoutCalls || cluster.calls.size > 0;
   }
 
   return {
-    element: element("div", { class: "timeline" }, tools, drawn.element, legend, drawn.asTable),
+    element: card(
+      "timeline",
+      heading(title, length, buttons),
+      drawn.element,
+      empty,
+      element("div", { class: "below" }, legend, drawn.asTable),
+    ),
     shortcuts,
     *drawing(known, life, marks = []) {
       if (known !== cluster) shown = undefined;
@@ -83,8 +108,7 @@ function chosen({ at, other }) {
   ];
 }
 
-function samples() {
-  const kinds = { answered: "answered", refused: "refused", unknown: "without an answer" };
+function samples(kinds) {
   return Object.entries(kinds).map(([kind, words]) =>
     element("span", {}, element("i", { class: `sample ${kind}` }), words),
   );

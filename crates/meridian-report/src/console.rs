@@ -15,7 +15,7 @@ pub struct Console {
 impl Default for Console {
     fn default() -> Console {
         let [first_script, second_script] = joined(["live/main.js", "live/start.js"]);
-        let document = Document::new(&["page.css", "live/live.css"], first_script);
+        let document = Document::new("style/live.css", first_script);
         let own_port = "; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
         Console {
             policy: document.policy("'self'") + own_port,

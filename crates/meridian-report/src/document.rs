@@ -6,14 +6,24 @@ use sha2::{Digest as _, Sha256};
 
 use crate::page::file;
 
+const STYLE: [&str; 6] = [
+    "style/base.css",
+    "style/board.css",
+    "style/map.css",
+    "style/key.css",
+    "style/timeline.css",
+    "style/events.css",
+];
+
 pub struct Document {
     style: String,
     script: String,
 }
 
 impl Document {
-    pub fn new(style_sheets: &[&str], script: String) -> Document {
-        let style: String = style_sheets.iter().copied().map(file).collect();
+    /// `own_style` names the style sheet that the other kind of document does not have.
+    pub fn new(own_style: &str, script: String) -> Document {
+        let style: String = STYLE.into_iter().chain([own_style]).map(file).collect();
         // A browser drops them before it computes the hash.
         let style = style.replace('\r', "");
         Document { style, script }

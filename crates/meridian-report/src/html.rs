@@ -8,7 +8,7 @@ use crate::json::json;
 /// A run as one page of HTML.
 pub fn html(run: &Run<'_>) -> String {
     let [script] = joined(["main.js"]);
-    let document = Document::new(&["page.css"], script);
+    let document = Document::new("style/report.css", script);
     let policy = document.policy("");
     document.html(
         &format!(r#"<meta http-equiv="Content-Security-Policy" content="{policy}">"#),

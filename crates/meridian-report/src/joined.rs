@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use crate::page::file;
 
+/// How the lines of comments begin.
+const COMMENTS: [&str; 4] = ["//", "/**", "* ", "*/"];
+
 /// A script for each of these modules, with everything that it imports and no script before it has.
 ///
 /// Each part runs once, after those that it needs, and leaves what it exports in `modules`. The
@@ -23,7 +26,7 @@ fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
     }
     let mut exports = Vec::new();
     let mut part = "\n".to_owned();
-    for line in file(name).lines() {
+    for line in code(file(name)) {
         if let Some(declaration) = line.strip_prefix("export ") {
             exports.push(declared(declaration));
             part += declaration;
@@ -39,6 +42,14 @@ fn add(name: &str, script: &mut String, added: &mut BTreeSet<String>) {
     let part = part.replace("\nimport {", "\nconst {");
     let exports = exports.join(", ");
     *script += &format!("modules[\"{name}\"] = (() => {{{part}return {{ {exports} }};\n}})();\n");
+}
+
+/// The lines that a browser needs. Comments and indentation are a quarter of what it would read before
+/// its first picture. No string of the page has several lines.
+fn code(text: &str) -> impl Iterator<Item = &str> {
+    let is_comment = |line: &str| COMMENTS.iter().any(|it| line.starts_with(it));
+    let lines = text.lines().map(str::trim);
+    lines.filter(move |line| !matches!(*line, "" | "*") && !is_comment(line))
 }
 
 /// The end of an import, which may have begun some lines before: its last names, and from where.

@@ -9,6 +9,7 @@ macro_rules! files {
 /// Every file with its text. What only a running cluster needs is in `live/`.
 const FILES: &[(&str, &str)] = files!(
     "application.js"
+    "board.js"
     "call_rows.js"
     "calls.js"
     "changes.js"
@@ -34,8 +35,8 @@ const FILES: &[(&str, &str)] = files!(
     "map_shapes.js"
     "material.js"
     "operations.js"
-    "page.css"
     "picture.js"
+    "profiles.js"
     "promises.js"
     "prose.js"
     "refusals.js"
@@ -61,7 +62,6 @@ const FILES: &[(&str, &str)] = files!(
     "live/icon.svg"
     "live/importing.js"
     "live/key_actions.js"
-    "live/live.css"
     "live/main.js"
     "live/map.js"
     "live/menu.js"
@@ -76,6 +76,14 @@ const FILES: &[(&str, &str)] = files!(
     "live/signing_in.js"
     "live/start.js"
     "live/steps.js"
+    "style/base.css"
+    "style/board.css"
+    "style/events.css"
+    "style/key.css"
+    "style/live.css"
+    "style/map.css"
+    "style/report.css"
+    "style/timeline.css"
 );
 
 pub fn file(name: &str) -> &'static str {

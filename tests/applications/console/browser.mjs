@@ -40,6 +40,13 @@ export async function open(url = `${endpoint}/`, options = {}) {
   return Object.assign(page, { complaints });
 }
 
+/** Something in the list of what happened. */
+export const event = (page, text) => page.locator(".event", { hasText: text });
+
+/** The button with this name and no other, once it can be pressed. */
+export const button = (page, name) =>
+  page.getByRole("button", { name, exact: true, disabled: false });
+
 /** What axe finds wrong with a page, in a line for each. */
 export async function barriers(page) {
   // The page's own policy lets no script in but its own.

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { barriers, endpoint, middle, open } from "./browser.mjs";
+import { barriers, button, endpoint, event, middle, open } from "./browser.mjs";
 import { AP, EU, US, client, kms } from "./client.mjs";
 
 const POLL_MS = 20;
@@ -37,8 +37,8 @@ test("a change of an application is seen at once, and an earlier moment as it wa
   await table(page, /EnabledEnabled|Enabled, primary\s*Enabled/);
   await client(EU).send(new kms.DisableKeyCommand({ KeyId: key }));
   await table(page, "Disabled");
-  const replicated = page.getByRole("row", { name: "got its replica of seen" });
-  await replicated.getByRole("button").first().click();
+  const replicated = event(page, "got its replica of seen");
+  await replicated.click();
   await page.getByRole("button", { name: "Back to now" }).waitFor();
   await table(page, /Enabled, primary\s*Enabled/);
   // Another node, which began a minute later, would write the same moment so.
@@ -58,17 +58,15 @@ test("a refused call leads to the change that caused it, which can be copied", a
   await eu.send(new kms.DisableKeyCommand({ KeyId }));
   const call = new kms.EncryptCommand({ KeyId, Plaintext: Buffer.from("a") });
   await assert.rejects(eu.send(call), { name: "DisabledException" });
-  const row = page.getByRole("row", {
-    name: /Encrypt in eu-west-1 was refused: .*shut is disabled/,
-  });
-  await row.getByRole("button").click();
-  await page.getByRole("button", { name: "eu-west-1 disabled shut" }).click();
+  const row = event(page, /Encrypt in eu-west-1 was refused: .*shut is disabled/);
+  await row.click();
+  await button(page, "eu-west-1 disabled shut").click();
   await page.getByRole("button", { name: "Copy as aws" }).click();
   await page.getByText(`aws kms disable-key --region eu-west-1 --key-id ${KeyId}`).waitFor();
   assert.deepEqual(page.complaints, []);
 });
 
-const says = (page, text) => page.locator(".key .why", { hasText: text }).waitFor();
+const says = (page, text) => page.locator(".situation p", { hasText: text }).waitFor();
 
 test("a link is pulled apart, a rotation waits for the region behind it, and goes on once it heals", () =>
   rotateAcrossCut("torn", async (page, x, y) => {
@@ -86,33 +84,35 @@ test("the same with a link that is cut by a click", () =>
 
 async function rotateAcrossCut(name, cut) {
   const page = await open();
-  await page.getByText("New key").click();
+  await page.getByText("New key", { exact: true }).click();
   await page.getByLabel("Name").fill(name);
-  await page.getByRole("button", { name: "Create" }).click();
+  await button(page, "Create").click();
   await page.getByRole("heading", { name, level: 2 }).waitFor();
-  await table(page, /M1.*encrypts(has it){3}/);
+  await table(page, /M1encrypts.*(has it){3}/);
 
   const link = page.getByRole("button", { name: `${US} – ${AP}` });
   await cut(page, ...(await middle(link)));
   await page.locator(".active li", { hasText: "cut" }).waitFor();
 
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
-  await table(page, /M2.*waits for every region(has it){2}missingnot heard of it/);
+  await table(page, /M2.*PENDING_MULTI_REGION_IMPORT_AND_ROTATION(has it){2}missingnot heard/);
+  await page.getByRole("button", { name: "Rotate to M2", disabled: true }).waitFor();
+  await page.locator(".buttons").getByText(`${AP} has not imported M2 yet.`).waitFor();
   await says(page, `until ${AP} has imported M2`);
   await page.locator(".life", { hasText: AP }).locator(".late").first().waitFor();
   await page.getByRole("row", { name: `${US} – ${AP} cut; 1 key waits` }).waitFor();
   await page.getByRole("button", { name: "End all" }).click();
-  await table(page, /M2.*ready for the rotation(has it){3}/);
-  await page.getByRole("button", { name: "Rotate to M2" }).click();
-  await table(page, /M2.*encrypts(has it){3}/);
+  await table(page, /M2.*PENDING_ROTATION(has it){3}/);
+  await button(page, "Rotate to M2").click();
+  await table(page, /M2encrypts.*(has it){3}/);
   assert.deepEqual(page.complaints, []);
 }
 
 test("a region has imported what it was missing, and the primary hears of it once the link heals", async () => {
   const page = await open();
-  await page.getByText("New key").click();
+  await page.getByText("New key", { exact: true }).click();
   await page.getByLabel("Name").fill("half");
-  await page.getByRole("button", { name: "Create" }).click();
+  await button(page, "Create").click();
   await page.waitForURL(/key=/);
   await page.getByText("All actions").click();
   await page.getByRole("button", { name: `Import new material: only into ${US}` }).click();
@@ -127,7 +127,7 @@ test("a region has imported what it was missing, and the primary hears of it onc
   await says(page, `has not heard so from ${EU} yet`);
   const healed = performance.now();
   await page.getByRole("button", { name: "End all" }).click();
-  await table(page, /M2.*ready for the rotation(has it){3}/);
+  await table(page, /M2.*PENDING_ROTATION(has it){3}/);
   console.log(`ready for the rotation ${Math.round(performance.now() - healed)} ms after healing`);
   assert.deepEqual(page.complaints, []);
 });
@@ -144,7 +144,8 @@ test("the timeline compares two moments, zooms, and is a table, too", async () =
   const { width, height } = await picture.boundingBox();
   await picture.click({ position: { x: 0.3 * width, y: height / 2 } });
   await picture.click({ position: { x: 0.9 * width, y: height / 2 }, modifiers: ["Shift"] });
-  await page.getByRole("columnheader", { name: "What changed" }).waitFor();
+  await page.getByRole("heading", { name: "What changed from" }).waitFor();
+  assert.equal(await page.locator(".key table").count(), 2, "the key at both moments");
   assert.ok(page.url().includes(KeyId), "whoever gets the address sees the same key");
 
   const length = () => Number(/length=(\d+)/.exec(page.url())[1]);
@@ -154,11 +155,46 @@ test("the timeline compares two moments, zooms, and is a table, too", async () =
   assert.deepEqual(page.complaints, []);
 });
 
+test("the arrow keys go through what happened, and all that changes is on one screen", async () => {
+  const KeyId = await sharedKey("stepped");
+  const eu = client(EU);
+  const page = await open(undefined, { viewport: { width: 1440, height: 900 } });
+  await eu.send(new kms.DisableKeyCommand({ KeyId }));
+  await event(page, "disabled stepped").waitFor();
+  await eu.send(new kms.EnableKeyCommand({ KeyId }));
+  await event(page, "enabled stepped").waitFor();
+  const isAt = (text) => event(page, text).and(page.locator("[aria-current]")).waitFor();
+
+  // Nobody waits for a frame between two keys.
+  for (const key of ["ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
+  await isAt("disabled stepped");
+  await table(page, "Disabled");
+  for (const part of [".regions-map", ".key", ".timeline header", ".event[aria-current]"]) {
+    const { y, height } = await page.locator(part).first().boundingBox();
+    assert.ok(y + height <= 900, `${part} is on the screen`);
+  }
+  await page.keyboard.press("ArrowRight");
+  await isAt("enabled stepped");
+  await table(page, /Enabled, primary\s*Enabled/);
+  assert.deepEqual(page.complaints, []);
+});
+
+test("the timeline stays under the hand, although an earlier moment has no actions", async () => {
+  await sharedKey("steady");
+  const page = await open(undefined, { viewport: { width: 1280, height: 1400 } });
+  await page.getByText("All actions").click();
+  const picture = page.getByRole("application");
+  const { y, width } = await picture.boundingBox();
+  await picture.click({ position: { x: 0.5 * width, y: 10 } });
+  await page.getByText("All actions").waitFor({ state: "hidden" });
+  assert.equal((await picture.boundingBox()).y, y);
+});
+
 test("the page follows a moment that is dragged, and a wheel zooms and moves aside", async () => {
   const KeyId = await sharedKey("dragged");
   await client(EU).send(new kms.DisableKeyCommand({ KeyId }));
   const page = await open(undefined, { viewport: { width: 1280, height: 1400 } });
-  await page.getByRole("row", { name: "disabled dragged" }).waitFor();
+  await event(page, "disabled dragged").waitFor();
   const { x, y, width } = await page.getByRole("application").evaluate((it) => {
     return it.querySelector(".lines").getBoundingClientRect().toJSON();
   });
@@ -189,9 +225,9 @@ test("the present is shown before the rest of the page and the past have come", 
   const KeyId = await sharedKey("first");
   await sharedKey("second");
   const page = await open();
-  await page.getByRole("row", { name: "got its replica of second" }).waitFor();
+  await event(page, "got its replica of second").waitFor();
   await client(EU).send(new kms.DisableKeyCommand({ KeyId }));
-  await page.getByRole("row", { name: "disabled first" }).waitFor();
+  await event(page, "disabled first").waitFor();
 
   const [script, past] = [await held(page, "**/start.js"), await held(page, "**/events")];
   await page.reload({ waitUntil: "commit" });
@@ -201,7 +237,7 @@ test("the present is shown before the rest of the page and the past have come", 
   await page.getByRole("button", { name: `Enable it in ${EU}` }).waitFor();
   await page.keyboard.press("+");
   await past();
-  await page.getByRole("row", { name: "disabled first" }).waitFor();
+  await event(page, "disabled first").waitFor();
   assert.deepEqual(page.complaints, []);
 });
 
@@ -235,7 +271,7 @@ test("the key that somebody reaches for stays, although another one changes", as
   await page.getByRole("heading", { name: /^held/, level: 2 }).waitFor();
   await page.getByRole("button", { name: "Rotate", exact: true }).hover();
   await sharedKey("newer");
-  await page.getByRole("row", { name: "got its replica of newer" }).waitFor();
+  await event(page, "got its replica of newer").waitFor();
   assert.match(await page.locator(".key h2").textContent(), /^held/);
 });
 
@@ -283,8 +319,14 @@ for (const colorScheme of ["light", "dark"]) {
     for (const viewport of [undefined, { width: 390, height: 800 }]) {
       const page = await open(undefined, { colorScheme, ...(viewport && { viewport }) });
       await page.getByRole("heading", { name: /^checked/, level: 2 }).waitFor();
-      await page.getByRole("application").waitFor();
+      await event(page, "got its replica of checked").first().click();
+      await page.getByText("Real troubles").scrollIntoViewIfNeeded();
+      await page.getByRole("link", { name: "See it" }).first().waitFor();
       assert.deepEqual(await barriers(page), []);
+      await page.keyboard.press("Escape");
+      await page.getByText("All actions").click();
+      assert.deepEqual(await barriers(page), []);
+      assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
     }
   });
 }

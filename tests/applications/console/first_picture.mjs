@@ -1,5 +1,6 @@
 // Prints how long the console of a cluster with 50 keys takes until its first picture is on the screen:
-// node first_picture.mjs [MORE URLS], with NODE_PATH and MERIDIAN_BIN as for the tests.
+// node first_picture.mjs [MORE URLS], with NODE_PATH and MERIDIAN_BIN as for the tests. Two pages
+// without a script take turns with it, and show how much of that time is the browser's own.
 //
 // It drives the browser itself: Playwright has every request and every script reported, which no
 // user's browser does.
@@ -49,16 +50,41 @@ function paints() {
   };
 }
 
-async function paintedMs(url) {
+/** Opens a new tab. `use` gets a function that loads the page there and runs another one in it. */
+async function inNewTab(url, use) {
   const { targetId } = await ask("Target.createTarget", { url: "about:blank" });
   const { sessionId } = await ask("Target.attachToTarget", { targetId, flatten: true });
   await sleep(SETTLES_MS);
-  await ask("Page.navigate", { url }, sessionId);
-  await sleep(SETTLES_MS / 2);
-  const expression = `(${paints})()`;
-  const { result } = await ask("Runtime.evaluate", { expression, returnByValue: true }, sessionId);
+  const found = await use(async (run) => {
+    await ask("Page.navigate", { url }, sessionId);
+    await sleep(SETTLES_MS / 2);
+    const evaluated = { expression: `(${run})()`, returnByValue: true };
+    return (await ask("Runtime.evaluate", evaluated, sessionId)).result.value;
+  });
   await ask("Target.closeTarget", { targetId });
-  return result.value;
+  return found;
+}
+
+async function paintedMs(load) {
+  const first = await load(paints);
+  return { ...first, "first picture, loaded again": (await load(paints))["first picture"] };
+}
+
+/** Runs in the page, and gives its first picture as a document that needs no script. */
+function finished() {
+  const page = document.documentElement.cloneNode(true);
+  const later =
+    "script, link, .card:not(.now > *), .now > :last-child > *, .map :is(label, .active)";
+  for (const it of page.querySelectorAll(`${later}, .nodes, .unseen`)) it.remove();
+  page.querySelector("main").setAttribute("aria-busy", "true");
+  return `<!DOCTYPE html>${page.outerHTML}`;
+}
+
+async function served(type, text) {
+  const headers = { "content-type": type };
+  const server = createServer((_, response) => response.writeHead(200, headers).end(text));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${server.address().port}`;
 }
 
 const cluster = await Cluster.start();
@@ -67,15 +93,15 @@ for (let key = 0; key < KEYS; key++) {
   const { KeyMetadata } = await us.send(new kms.CreateKeyCommand({ MultiRegion: true }));
   await us.send(new kms.ReplicateKeyCommand({ KeyId: KeyMetadata.KeyId, ReplicaRegion: EU }));
 }
-const plain = createServer((_, response) => response.end("Meridian")).listen(0, "127.0.0.1");
-await once(plain, "listening");
+const html = await inNewTab(cluster.endpoint, (load) => load(finished));
 const sides = [
   ["the console", cluster.endpoint],
-  ["a line of plain text", `http://127.0.0.1:${plain.address().port}`],
+  ["the same as finished HTML", await served("text/html", html)],
+  ["a line of plain text", await served("text/plain", "Meridian")],
   ...process.argv.slice(2).map((url) => [url, url]),
 ].map(([what, url]) => ({ what, url, times: [] }));
 for (let time = 0; time < TIMES; time++) {
-  for (const { url, times } of sides) times.push(await paintedMs(url));
+  for (const { url, times } of sides) times.push(await inNewTab(url, paintedMs));
 }
 for (const { what, times } of sides) {
   for (const part of new Set(times.flatMap(Object.keys))) {

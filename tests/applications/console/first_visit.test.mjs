@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { barriers, open } from "./browser.mjs";
+import { barriers, button, event, open } from "./browser.mjs";
 import { AP, EU, US, client, kms } from "./client.mjs";
 
-const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
+const press = (page, name) => button(page, name).click();
 const headline = (page, name) => page.getByRole("heading", { name, level: 1 }).waitFor();
 
 /** Makes a key whose new material is in its primary region only, and gives its ID. */
@@ -27,34 +27,38 @@ test("a refused rotation leads to its own key, although AWS's words do not name 
   await page.getByLabel("Name").fill("my key");
   assert.match(await page.getByLabel("Name").evaluate((it) => it.validationMessage), /letters/);
   const KeyId = await halfImported(page, "one");
-  await page.getByText("New key").click();
+  await page.getByText("New key", { exact: true }).click();
   await halfImported(page, "two");
   await assert.rejects(client(US).send(new kms.RotateKeyOnDemandCommand({ KeyId })));
-  await page.getByRole("row", { name: "was refused" }).getByRole("button").click();
+  await event(page, "was refused").click();
   await press(page, `${US} imported M2 of one`);
   assert.deepEqual(page.complaints, []);
 });
 
 test("material whose bytes went with another tab can be discarded", async () => {
   const page = await open();
+  await client(US).send(new kms.CreateKeyCommand({}));
+  // The page has gone on to that key, and the headline leads back to the one that waits.
+  await press(page, "Show two");
   await page.getByText("All actions").click();
   await page.getByRole("button", { name: "Discard new material: M2" }).press("Enter");
   await page.getByRole("button", { name: "Import new material everywhere" }).waitFor();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await page.getByRole("button", { name: "Rotate to M3" }).waitFor();
+  await button(page, "Rotate to M3").waitFor();
   assert.deepEqual(page.complaints, []);
 });
 
 test("a real trouble has its page, is played here, and can be stopped from any tab", async () => {
   const page = await open();
   await page.getByText("All actions").hover();
-  await page.getByText("Real troubles").click();
-  const play = page.getByRole("button", { name: "play it here: half-imported-set" });
-  const link = page.getByRole("row").filter({ has: play }).getByRole("link", { name: "see it" });
+  await page.getByText("Real troubles").scrollIntoViewIfNeeded();
+  const trouble = page.getByRole("listitem").filter({ hasText: "one region never imports" });
+  const play = trouble.getByRole("button", { name: "Play it here" });
+  const link = trouble.getByRole("link", { name: "See it" });
   const [report] = await Promise.all([page.context().waitForEvent("page"), link.click()]);
   await report.locator(".life", { hasText: AP }).getByText("lacks M2").waitFor();
-  await report.getByRole("row", { name: /RotateKeyOnDemand .* not been imported/ }).waitFor();
+  await event(report, /RotateKeyOnDemand .* not been imported/).waitFor();
   await report.close();
 
   await play.click();
@@ -73,19 +77,16 @@ test("the past and a recording stay when regions are added, and the page keeps i
   await client(US).send(new kms.CreateKeyCommand({}));
   for (const region of ["us-west-2", "ap-northeast-1", "ca-central-1"]) {
     await client(region).send(new kms.CreateKeyCommand({}));
-    await page.getByRole("row", { name: `${region} created` }).waitFor();
+    await event(page, `${region} created`).waitFor();
   }
   await press(page, "Stop");
   const scenario = await page.getByLabel("Scenario").textContent();
   assert.equal(scenario.match(/create:/g).length, 4, scenario);
 
   const later = await open();
-  await later
-    .getByRole("row", { name: `${US} created` })
-    .first()
-    .waitFor();
+  await event(later, `${US} created`).first().waitFor();
   await press(later, "Show earlier ones");
-  await later.locator(".events tbody tr").nth(15).waitFor();
+  await later.locator(".event").nth(20).waitFor();
   assert.ok(await later.evaluate("document.documentElement.scrollWidth <= innerWidth"));
   assert.deepEqual(await barriers(later), []);
   assert.deepEqual(page.complaints, []);

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { Cluster } from "../../../clients/javascript/index.js";
-import { middle, open } from "./browser.mjs";
-import { AP, EU, US } from "./client.mjs";
+import { button, middle, open } from "./browser.mjs";
+import { AP, EU, US, client, kms } from "./client.mjs";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const DOCS = fileURLToPath(new URL("../../../docs/", import.meta.url));
@@ -21,13 +21,13 @@ const TROUBLES = [
 ];
 
 async function picture(page, name) {
-  const { y, height } = await page.getByRole("application").boundingBox();
-  const clip = { x: 0, y: 0, width: page.viewportSize().width, height: y + height + 6 };
+  const { y, height } = await page.locator(".timeline").boundingBox();
+  const clip = { x: 0, y: 0, width: page.viewportSize().width, height: y + height + 11 };
   await page.screenshot({ path: join(DOCS, `${name}.png`), clip });
 }
 
 const narrow = { viewport: { width: 1000, height: 900 } };
-const wide = { viewport: { width: 1200, height: 1100 } };
+const wide = { viewport: { width: 1360, height: 1100 } };
 
 async function report() {
   const directory = mkdtempSync(join(tmpdir(), "report-"));
@@ -43,7 +43,7 @@ async function livePage() {
   const cluster = await Cluster.start();
   const page = await open(`${cluster.endpoint}/#length=30000`, wide);
   await page.getByLabel("Name").fill("orders");
-  await page.getByRole("button", { name: "Create" }).click();
+  await button(page, "Create").click();
   await page.getByRole("heading", { name: /^orders/, level: 2 }).waitFor();
   const env = { ...process.env, AWS_ENDPOINT_URL_KMS: cluster.endpoint };
   const orders = spawn("node", ["orders.mjs", "32", "alias/orders"], { cwd: HERE, env });
@@ -51,7 +51,7 @@ async function livePage() {
   const pause = (seconds) => page.waitForTimeout(seconds * 1000);
   await pause(6);
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
-  await page.getByRole("button", { name: "Rotate to M2" }).click();
+  await button(page, "Rotate to M2").click();
   await pause(10);
   const [x, y] = await middle(page.getByRole("button", { name: `${US} – ${AP}` }));
   await page.mouse.move(x, y);
@@ -59,8 +59,11 @@ async function livePage() {
   await page.mouse.move(x - 60, y + 60, { steps: 8 });
   await page.mouse.up();
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
-  await pause(10);
-  await page.getByRole("button", { name: "Close" }).click();
+  await pause(5);
+  const disable = new kms.DisableKeyCommand({ KeyId: /mrk-\w+/.exec(page.url())[0] });
+  await client(EU, { endpoint: cluster.endpoint }).send(disable);
+  await pause(5);
+  await button(page, "Close").click();
   await page.mouse.move(0, 0);
   await picture(page, "console");
   await ended;

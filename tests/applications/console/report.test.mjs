@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { barriers, open } from "./browser.mjs";
 
-const report = () => open(`file://${process.env.REPORT}`);
+const report = (options) => open(`file://${process.env.REPORT}`, options);
 
 test("from a broken promise one gets to its first cause", async () => {
   const page = await report();
@@ -14,9 +14,17 @@ test("from a broken promise one gets to its first cause", async () => {
   await causes.getByRole("button").first().click();
   await page.getByText(/^At \d/).waitFor();
   assert.match(page.url(), /at=\d+/);
+  await page.getByRole("button", { name: "Back to the end" }).click();
+  await page.getByText("each take themselves for the primary region").waitFor();
   assert.deepEqual(page.complaints, []);
 });
 
 test("axe finds nothing in a report", async () => {
-  assert.deepEqual(await barriers(await report()), []);
+  for (const colorScheme of ["light", "dark"]) {
+    for (const width of [1440, 390]) {
+      const page = await report({ colorScheme, viewport: { width, height: 900 } });
+      assert.deepEqual(await barriers(page), []);
+      assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
+    }
+  }
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { NAME, barriers, endpoint, open } from "./browser.mjs";
+import { NAME, barriers, button, endpoint, open } from "./browser.mjs";
 
 const named = endpoint.replace("127.0.0.1", NAME);
 const secure = () => open(named.replace("http:", "https:"), { ignoreHTTPSErrors: true });
@@ -36,7 +36,7 @@ test("what the key may not do is refused in words", async () => {
   await page.getByLabel("Profile").selectOption("aws-typical");
   await page.getByText("is not authorized to perform: meridian:InjectFault").first().waitFor();
   await page.getByLabel("Name").fill("mine");
-  await page.getByRole("button", { name: "Create" }).click();
+  await button(page, "Create").click();
   await page.getByRole("heading", { name: /^mine/, level: 2 }).waitFor();
   await page.getByText("All actions").click();
   await page.getByLabel("Show the commands instead").check();

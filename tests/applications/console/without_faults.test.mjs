@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { middle, open } from "./browser.mjs";
+import { button, event, middle, open } from "./browser.mjs";
 import { EU, US } from "./client.mjs";
 
 test("one sees everything and can break nothing", async () => {
@@ -14,9 +14,9 @@ test("one sees everything and can break nothing", async () => {
   });
   await page.getByText("No faults can be made here: this cluster was started without").waitFor();
   await page.getByLabel("Name").fill("safe");
-  await page.getByRole("button", { name: "Create" }).click();
-  await page.locator(".key table", { hasText: /M1.*encrypts(has it){2}/ }).waitFor();
-  await page.getByRole("row", { name: "got its replica of safe" }).waitFor();
+  await button(page, "Create").click();
+  await page.locator(".key table", { hasText: /M1encrypts.*(has it){2}/ }).waitFor();
+  await event(page, "got its replica of safe").waitFor();
   await page.getByRole("button", { name: `Node ${US}/1 leads` }).press("Enter");
 
   const link = page.getByRole("button", { name: `${EU} – ${US}` });
@@ -26,7 +26,7 @@ test("one sees everything and can break nothing", async () => {
   await page.mouse.down();
   await page.mouse.move(x, y + 90, { steps: 8 });
   await page.mouse.up();
-  await page.getByText("Real troubles").click();
+  await page.getByText("Real troubles").scrollIntoViewIfNeeded();
   await page.getByText("Only a cluster that `meridian up` has started can play them.").waitFor();
   for (const role of ["menuitem", "combobox"]) assert.equal(await page.getByRole(role).count(), 0);
   assert.equal(await page.getByRole("button", { name: "End all" }).count(), 0);
@@ -36,7 +36,7 @@ test("one sees everything and can break nothing", async () => {
 
 test("a region whose process ends is said to be silent, and its past stays", async () => {
   const page = await open();
-  const replicated = page.getByRole("row", { name: "got its replica of safe" });
+  const replicated = event(page, "got its replica of safe");
   await replicated.waitFor();
   process.kill(Number(process.env.OTHER_PID), "SIGKILL");
   await page.getByRole("heading", { name: `No answer from ${EU}` }).waitFor();

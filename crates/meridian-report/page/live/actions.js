@@ -39,8 +39,9 @@ function stateWhy(type, region, span) {
 
 /**
  * Rows of actions: each has a name, and choices with `words`, the `calls`, and perhaps `why` it is not
- * possible. `isNext` marks what this state asks for, but for choices that are `isRare`. `isMade` tells whether this page has the bytes of
- * a material.
+ * possible. `isNext` marks what this state asks for, but for choices that are `isRare`; a row that
+ * `isAwaited` is asked for although it may not be possible yet. `isMade` tells whether this page has
+ * the bytes of a material.
  */
 export function actions({ regions }, life, spans, isMade) {
   const place = spans.findIndex((it) => it?.snapshot.author);
@@ -136,6 +137,7 @@ function rotate(here) {
   return {
     name: "Rotate",
     isNext: true,
+    isAwaited: Boolean(pending),
     choices: [choice(here, "RotateKeyOnDemand", home, primary, { where: "now", words, why })],
   };
 }

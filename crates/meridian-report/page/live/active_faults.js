@@ -1,9 +1,9 @@
 // The faults that are active, with the time they have left, and the ways to end them.
 
 import { faultsAt } from "../cluster_state.js";
-import { button, element, folded, show } from "../dom.js";
+import { button, element, folded, show, update } from "../dom.js";
 import { effectWords, placeWords } from "../effects.js";
-import { profile, PROFILES } from "../faults.js";
+import { profile, PROFILES } from "../profiles.js";
 import { count } from "../words.js";
 
 /** More faults than this are folded. */
@@ -12,7 +12,8 @@ const LINES_MAX = 8;
 /** How long new faults last, in milliseconds. */
 const LENGTHS = { "until ended": undefined, "10 s": 10_000, "30 s": 30_000, "2 min": 120_000 };
 
-const HINT = "Pull a link apart to cut it. Click a node to stop it, or anything else for more.";
+const HINT =
+  "Pull a link apart to cut it. The dots are nodes, and the full one leads: click one to stop it.";
 
 const FORBIDDEN = "this cluster was started without allow_chaos in its configuration.";
 
@@ -33,15 +34,14 @@ export function activeFaults({ api, change, changed, refuse }) {
     change(`Set the profile ${name}`, () => api.administer("PUT", `/chaos/profile/${name}`)),
   );
   const length = choice("length", Object.keys(LENGTHS));
-  const all = button("End all", () =>
-    change("End all faults", () => api.administer("DELETE", "/chaos/faults")),
-  );
+  const endAll = () => change("End all faults", () => api.administer("DELETE", "/chaos/faults"));
+  const all = button("End all", endAll, { class: "small" });
+  const profiles = element("label", { inert: true }, "Profile ", lags);
   const choices = element(
     "div",
     { class: "choices", inert: true },
-    element("label", {}, "Profile ", lags),
-    all,
     element("label", {}, "New faults last ", length),
+    all,
   );
 
   async function ask() {
@@ -67,12 +67,8 @@ export function activeFaults({ api, change, changed, refuse }) {
   }
 
   return {
-    element: element(
-      "div",
-      { class: "active" },
-      element("div", { class: "stack" }, choices, why),
-      element("div", { class: "faulty" }, lines, hint),
-    ),
+    element: element("div", { class: "active" }, element("div", {}, lines, hint, why), choices),
+    profile: profiles,
     faults: () => faults,
     /** How long a new fault lasts, and that in words if it ends by itself. */
     lasting() {
@@ -95,12 +91,10 @@ export function activeFaults({ api, change, changed, refuse }) {
         show(lines, items, more.length > 0 && element("li", {}, rest));
         lags.value = faults.map(profile).find(Boolean) ?? "instant";
         all.disabled = !faults.length;
-        choices.inert = !canChange;
+        choices.inert = profiles.inert = !canChange;
       }
       hint.hidden = !canChange || faults.length > 0;
-      why.textContent = reason({ isNow, refusal });
-      // It has the place of what can be pressed.
-      why.hidden = !why.textContent;
+      update(why, reason({ isNow, refusal }));
       for (const it of lines.querySelectorAll(".left")) {
         it.textContent = isNow ? timeLeft(ends.get(it.dataset.id) - performance.now()) : "";
       }
@@ -116,7 +110,7 @@ function reason({ isNow, refusal }) {
 
 function choice(id, names, choose) {
   const options = names.map((it) => element("option", {}, it));
-  const select = element("select", { id }, options);
+  const select = element("select", { id, class: "small" }, options);
   select.addEventListener("change", () => choose?.(select.value));
   return select;
 }

@@ -1,11 +1,12 @@
 // What the page of a running cluster shows: everything that the events have told, at the moment that
 // somebody looks at.
 
+import { beside, board, card } from "../board.js";
 import { learn, nothing, shownKey } from "../cluster_state.js";
-import { element, show, update } from "../dom.js";
+import { element, nextFrame, styled, update } from "../dom.js";
 import { eventList } from "../event_list.js";
 import { finder } from "../find.js";
-import { beside, keyView } from "../key_view.js";
+import { keyView } from "../key_view.js";
 import { looking, NOW } from "../look.js";
 import { shortcuts } from "../shortcuts.js";
 import { timeline } from "../timeline.js";
@@ -27,26 +28,41 @@ const STEP_MS = 1000;
  * Functions that take events and the state of the connection. Until the events have told everything
  * until now, the page shows the `present`, if that is known. `signal` ends all drawing.
  */
-export function consolePage(api, present, signal) {
+export async function consolePage(api, present, signal) {
   let known;
   /** What the events have told since `begin`, as long as they have not come to `now`. */
   let coming;
-  const look = looking(() => drawSoon());
+  let isHeld = false;
+  const look = looking(() => {
+    if (known) holdHeight(look.at !== undefined);
+    drawSoon();
+  });
   look.length ??= LENGTH_MS;
   const now = () => look.set(NOW);
 
+  const drawSoon = inFrames(drawing, () => !known || isPressed || signal.aborted);
+
+  // Code that runs for the first time is slow, so the parts are made in several frames.
+  await nextFrame();
   const { status, tell, act } = acting();
   const replays = gallery(api, act, (key) => look.set({ ...NOW, key }));
-  const top = element("header", {});
+  await nextFrame();
+  const top = element("header", { class: "bar" });
   const map = liveMap({ api, act, changed: () => drawSoon() });
-  const key = element("section", { class: "key" });
+  const key = element("div", { class: "key" });
   const actions = keyActions({ api, look, act, tell });
+  const moment = beside(map.element, card("", key, actions.element));
+  await nextFrame();
   const record = recording();
-  const time = timeline(look, { isLive: true });
-  const events = eventList(look, { endpoint: location.origin });
-  const past = element("section", {}, element("p", { class: "soft" }, "Reading the past …"));
+  const time = timeline(look, { isLive: true, title: "Timeline", withoutCalls: invitation() });
+  const events = eventList(look, { endpoint: location.origin, recording: record });
   const finding = finder(look);
   const find = () => known && finding.open(known, look.at ?? known.toMs);
+  const keyboard = shortcuts(
+    { "/": { words: "find a key", run: find }, ...events.shortcuts, ...time.shortcuts },
+    now,
+  );
+  const presses = { now, help: () => keyboard.showModal(), show: (key) => look.set({ key }) };
 
   /** The time of the cluster is the page's own, less this. */
   let ahead;
@@ -56,8 +72,6 @@ export function consolePage(api, present, signal) {
   /** Nobody could click something that goes away in between. */
   let isPressed = false;
 
-  const drawSoon = inFrames(drawing, () => !known || isPressed || signal.aborted);
-
   function* drawing() {
     const cluster = known;
     look.countFrom(cluster.beganMs);
@@ -66,12 +80,12 @@ export function consolePage(api, present, signal) {
     const ms = look.at ?? cluster.toMs;
     const chosen = shownKey(cluster, look);
     const leaderless = look.at === undefined ? map.leaderless() : [];
-    update(top, headline(cluster, { look, now, leaderless }, ms, isConnected));
+    update(top, headline(cluster, ms, { look, shown: chosen, leaderless, isConnected }, presses));
     yield "key";
     const isUnknown = look.key && chosen && chosen.key !== look.key;
     update(
       key,
-      keyView(cluster, chosen, ms, find),
+      keyView(cluster, chosen, ms, { find, other: look.other }),
       isUnknown &&
         element("p", { class: "soft" }, "The cluster does not know the key in this address."),
     );
@@ -90,7 +104,14 @@ export function consolePage(api, present, signal) {
     events.draw(cluster);
     yield "record";
     record.draw(cluster);
-    if (!time.element.isConnected) show(past, time.element, events.element, record.element);
+    replays.load();
+  }
+
+  /** An earlier moment has no buttons, and the timeline below them must stay under the hand. */
+  function holdHeight(is) {
+    if (is === isHeld) return;
+    styled(moment, { "--held": `${is ? moment.getBoundingClientRect().height : 0}px` });
+    isHeld = is;
   }
 
   function released() {
@@ -111,20 +132,12 @@ export function consolePage(api, present, signal) {
       "main",
       {},
       replays.playing,
-      beside(map.element, element("div", {}, key, actions.element)),
-      past,
-      element("section", { class: "rest" }, replays.element),
+      board([moment, time.element], events.element),
+      replays.element,
       status,
     ),
-    element(
-      "footer",
-      {},
-      "The dots in a region are its nodes; the large one leads. ",
-      element("kbd", {}, "?"),
-      " lists what the keyboard does.",
-    ),
     finding.element,
-    shortcuts({ "/": { words: "find a key", run: find }, ...time.shortcuts }, now),
+    keyboard,
   ];
 
   /** It is this late in the cluster, at least. */
@@ -162,4 +175,12 @@ export function consolePage(api, present, signal) {
       drawSoon();
     },
   };
+}
+
+function invitation() {
+  const variable = element("code", {}, `export AWS_ENDPOINT_URL_KMS=${location.origin}`);
+  return [
+    "The calls of your application appear here, once it is pointed at this cluster:",
+    variable,
+  ];
 }

@@ -1,7 +1,7 @@
 // Makes faults at places of the map, and ends them.
 
 import { bySite, way } from "../effects.js";
-import { profile } from "../faults.js";
+import { profile } from "../profiles.js";
 import { endsOf } from "../scene.js";
 import { ended } from "./active_faults.js";
 

@@ -1,24 +1,28 @@
 // Real troubles of others, each with a report that is there at once, and a button that plays it here.
 
-import { button, element, folded, table, update } from "../dom.js";
+import { card, heading } from "../board.js";
+import { button, element, update } from "../dom.js";
 import { list } from "../words.js";
 
 const PLAYING_MS = 500;
 
+const ONLY_UP = "Only a cluster that `meridian up` has started can play them.";
+
 /**
- * The troubles as an `element` that unfolds, and a line that says what is `playing`. `showKey` gets
- * the key of one that was started here.
+ * The troubles as an `element`, and a line that says what is `playing`. `showKey` gets
+ * the key of one that was started here. `load` asks for them, which has the cluster simulate them all.
  */
 export function gallery(api, act, showKey) {
   const words = element("span", { role: "status" });
   const left = element("span", { class: "soft" });
   const end = button("Stop", stop);
   const playing = element("p", { class: "playing", hidden: true }, words, left, end);
-  const host = element("div", {});
+  const host = card("gallery", heading("Real troubles that others met in production"));
   let replays;
   let isPlaying = false;
   let wantsKey = false;
   let timer;
+  let loaded;
 
   const all = async () => (replays ??= (await api.administer("GET", "/replays")).replays);
 
@@ -58,41 +62,49 @@ export function gallery(api, act, showKey) {
 
   function fill() {
     const instead = ({ status, message }) =>
-      status === 403 ? message : "Only a cluster that `meridian up` has started can play them.";
-    all()
-      .then((it) => troubles(it, play), instead)
+      element("p", { class: "soft" }, status === 403 ? message : ONLY_UP);
+    const items = (found) =>
+      element(
+        "ul",
+        {},
+        found.map((it) => trouble(it, play)),
+      );
+    return all()
+      .then(items, instead)
       .then((it) => host.append(it))
       .then(watch);
-    return host;
   }
 
   watch();
-  return { element: folded("Real troubles, to see and to play", fill), playing };
+  return { element: host, playing, load: () => (loaded ??= fill()) };
 }
 
 const roughly = (ms) =>
   ms < 90_000 ? `${Math.ceil(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
-function troubles(replays, play) {
-  const rows = replays.map(({ name, what, reports, lasts_ms, advances }) => [
-    what,
-    element("a", { href: `/replays/${name}`, target: "_blank" }, "see it"),
-    [
-      button("play it here", () => play(name), {
-        "class": "link",
-        "aria-label": `play it here: ${name}`,
-      }),
-      element(
-        "small",
-        { class: "soft" },
-        roughly(lasts_ms),
-        advances.length > 0 && `; moves all clocks ${list(advances)} ahead`,
+function trouble({ name, what, reports, lasts_ms, advances }, play) {
+  const link = (href, words, more) =>
+    element("a", { href, target: "_blank", rel: "noreferrer", ...more }, words);
+  const sources = reports.map((it, at) =>
+    link(it, at ? at + 1 : "source", { "aria-label": `source ${at + 1} of ${name}` }),
+  );
+  const attributes = { "class": "small", "aria-describedby": name };
+  return element(
+    "li",
+    {},
+    element("h3", { id: name }, what),
+    advances.length > 0 &&
+      element("p", { class: "soft" }, `Moves all clocks ${list(advances)} ahead.`),
+    element(
+      "p",
+      {},
+      button(
+        ["Play it here ", element("span", { class: "soft" }, roughly(lasts_ms))],
+        () => play(name),
+        attributes,
       ),
-    ],
-    reports.map((it, number) => [
-      element("a", { href: it, target: "_blank", rel: "noreferrer" }, `report ${number + 1}`),
-      " ",
-    ]),
-  ]);
-  return table(["What happened", "In virtual time", "On this cluster", "Who met it"], rows);
+      link(`/replays/${name}`, "See it now", { "aria-describedby": name }),
+      sources,
+    ),
+  );
 }

@@ -1,25 +1,42 @@
 // The state of the cluster in one sentence.
 
+import { backToNow, bar } from "../board.js";
 import { faultsAt, keyAt, keysByChange, nameOf, silentAt } from "../cluster_state.js";
-import { button, element, mark } from "../dom.js";
-import { profile } from "../faults.js";
+import { button, element, mark, tag } from "../dom.js";
 import { isAgreed } from "../material.js";
+import { profile } from "../profiles.js";
 import { count, list, moment } from "../words.js";
 
-export function headline(known, { look, now, leaderless }, ms, isConnected) {
-  const { good, words } = verdict(known, ms, isConnected, leaderless);
+/** What the bar holds. `shown` is the key on the page. The last argument has what its buttons do. */
+export function headline(
+  known,
+  ms,
+  { look, shown, leaderless, isConnected = true },
+  { now, help, show } = {},
+) {
+  const { good, words, about } = verdict(known, ms, isConnected, leaderless);
   const faults = faultsAt(known, ms).filter((it) => !profile(it)).length;
-  return [
-    element(
-      "p",
-      { class: "name" },
-      element("b", {}, "Meridian"),
-      ` ${moment(Math.round(ms)).slice(0, 8)}`,
-      (look.at ?? look.to) !== undefined && button("Back to now", now, { id: "now" }),
-      faults > 0 && element("span", { class: "bad" }, ` ${count(faults, "fault")}`),
-    ),
-    element("h1", {}, mark(good), words),
-  ];
+  const isPast = (look.at ?? look.to) !== undefined;
+  const time = moment(Math.round(ms));
+  const showIt = () => show?.(about[0].key);
+  return bar(
+    [
+      element("h1", {}, mark(good), words),
+      about &&
+        !about.includes(shown) &&
+        button(`Show ${nameOf(about[0])}`, showIt, { id: "show", class: "small" }),
+    ],
+    [
+      faults > 0 && tag("bad", count(faults, "fault")),
+      element(
+        "span",
+        { class: isConnected && !isPast ? "clock live" : "clock" },
+        look.at === undefined ? time.slice(0, 8) : time,
+      ),
+      isPast && backToNow("Back to now", now),
+    ],
+    help,
+  );
 }
 
 /** How many keys or regions are named. */
@@ -38,23 +55,25 @@ export function verdict(known, ms, isConnected, leaderless = []) {
   if (leaderless.length)
     return { good: false, words: `No leader in ${some(leaderless, "region")}` };
   const trouble = keyTrouble(known, ms);
-  return { good: !trouble, words: trouble ?? "The regions agree" };
+  return { good: !trouble, words: "The regions agree", ...trouble };
 }
 
+/** Words, and the keys that they are `about`. */
 function keyTrouble(known, ms) {
   const keys = keysByChange(known).map((life) => ({ life, spans: keyAt(life, ms) }));
-  const open = keys.filter((it) => !isAgreed(known.regions, it.spans)).map((it) => nameOf(it.life));
-  if (open.length) return `The regions disagree about ${some(open, "key")}`;
+  const open = keys.filter((it) => !isAgreed(known.regions, it.spans)).map((it) => it.life);
+  if (open.length) {
+    return { words: `The regions disagree about ${some(open.map(nameOf), "key")}`, about: open };
+  }
   const [lacks, isUnusable] = [(it) => it?.lacks, (it) => it && it.state !== "Enabled"];
   for (const { life, spans } of keys) {
-    const where = (is) =>
-      some(
-        known.regions.filter((_, at) => is(spans[at])),
-        "region",
-      );
+    const said = (words, is) => {
+      const regions = known.regions.filter((_, at) => is(spans[at]));
+      return { words: `${nameOf(life)} ${words} ${some(regions, "region")}`, about: [life] };
+    };
     if (!spans.some((it) => it?.state === "Enabled")) continue;
-    if (spans.some(isUnusable)) return `${nameOf(life)} cannot be used in ${where(isUnusable)}`;
-    if (spans.some(lacks)) return `${nameOf(life)} waits for ${where(lacks)}`;
+    if (spans.some(isUnusable)) return said("cannot be used in", isUnusable);
+    if (spans.some(lacks)) return said("waits for", lacks);
   }
   return undefined;
 }

@@ -86,7 +86,18 @@ export function keyActions({ api, look, act, tell }) {
     const wasAt = [next, rows].some(isAt);
     show(
       next,
-      first.map((it) => button(it.words, () => press(it), { id: `next ${it.words}` })),
+      first.map((it, at) =>
+        button(it.words, () => press(it), { id: `next ${it.words}`, class: !at && "main" }),
+      ),
+      found
+        .flatMap((it) => (it.isAwaited ? it.choices : []))
+        .map(
+          ({ words, why }) =>
+            why && [
+              button(words, undefined, { disabled: true }),
+              element("small", { class: "soft" }, why),
+            ],
+        ),
     );
     show(rows, found.map(line));
     // Somebody's button is gone. The Tab key leads from here to what comes next.
@@ -99,7 +110,11 @@ export function keyActions({ api, look, act, tell }) {
     const { name, why, choices } = row;
     const reasons = new Set([why, ...choices.map((it) => it.why)].filter(Boolean));
     const buttons = possible(row).map((it) => {
-      const attributes = { "id": `all ${it.words}`, "aria-label": `${name}: ${it.where}` };
+      const attributes = {
+        "id": `all ${it.words}`,
+        "class": "small",
+        "aria-label": `${name}: ${it.where}`,
+      };
       return button(it.where, () => press(it), attributes);
     });
     const whys = [...reasons].map((it) => element("span", { class: "soft" }, it));

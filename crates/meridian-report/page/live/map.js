@@ -1,6 +1,6 @@
 // The map of the running cluster, on which one makes faults and ends them.
 
-import { element } from "../dom.js";
+import { card, heading } from "../board.js";
 import { regionMap } from "../map.js";
 import { activeFaults } from "./active_faults.js";
 import { faultMaker } from "./fault_maker.js";
@@ -37,7 +37,13 @@ export function liveMap({ api, act, changed }) {
   pulling(map.picture, { ...make, isPossible });
   steps(map.element);
   return {
-    element: element("div", {}, map.element, active.element, choices.element),
+    element: card(
+      "map",
+      heading("Regions", active.profile),
+      map.element,
+      active.element,
+      choices.element,
+    ),
     leaderless: watch.leaderless,
     draw(known, ms, { key, now }) {
       isNow = now;

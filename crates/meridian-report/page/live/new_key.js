@@ -12,11 +12,11 @@ export function newKey(make) {
   const form = element(
     "form",
     {},
-    element("label", {}, "Name ", name),
-    element("label", {}, "Primary region ", region),
+    element("label", { class: "field" }, "Name ", name),
+    element("label", { class: "field" }, "Primary region ", region),
     element("label", {}, everywhere, " with a replica in every other region"),
     element("label", {}, external, " with material that this page makes and imports"),
-    element("button", {}, "Create"),
+    element("button", { class: "main" }, "Create"),
   );
   const made = element("details", {}, element("summary", {}, "New key"), form);
   let regions = [];

@@ -10,13 +10,19 @@ const PAUSE_MS = 1000;
 /** How long the browser may take to begin to save a file. */
 const SAVING_MS = 10_000;
 
-/** A button that records, and the scenario as it grows. `draw(cluster)` keeps it up to date. */
+/** A `button` that records, and an `element` with the scenario as it grows. `draw(cluster)` keeps it up to date. */
 export function recording() {
-  const record = button("Record", toggle, { "aria-pressed": "false" });
-  const hint = element("span", { class: "soft" }, "makes a scenario of what you do from now on");
+  const title = "Makes a scenario of what you do from now on";
+  const record = button("Record", toggle, {
+    "class": "record small",
+    "aria-pressed": "false",
+    title,
+    "disabled": true,
+  });
+  const hint = element("p", { class: "soft" });
   const text = element("pre", { "tabindex": "0", "aria-label": "Scenario" });
   const file = element("div", { class: "copies" });
-  const result = element("div", { hidden: true }, text, file);
+  const result = element("div", { class: "recording", hidden: true }, hint, text, file);
   let cluster;
   let fromMs;
   let writtenMs = 0;
@@ -29,13 +35,14 @@ export function recording() {
     record.setAttribute("aria-pressed", String(!isOver));
     hint.textContent = isOver
       ? "Play it with: meridian scenario run recorded.yaml"
-      : `since ${moment(Math.round(fromMs)).slice(0, 8)}: change keys and make faults, here or anywhere`;
+      : `Since ${moment(Math.round(fromMs)).slice(0, 8)}. Change keys and make faults, here or anywhere.`;
     if (isOver) {
       const copy = copyButton("Copy", text.textContent, () => text);
       show(
         file,
         copy,
         button("Save", () => save("recorded.yaml", text.textContent)),
+        button("Close", () => (result.hidden = true)),
       );
     } else {
       file.replaceChildren();
@@ -56,10 +63,11 @@ export function recording() {
       hint.prepend("It has ended, because the cluster has forgotten its beginning. ");
     }
     cluster = known;
+    record.disabled = false;
     if (fromMs !== undefined && performance.now() - writtenMs >= PAUSE_MS) write();
   }
 
-  return { element: element("div", { class: "recording" }, record, hint, result), draw };
+  return { button: record, element: result, draw };
 }
 
 function save(name, text) {

@@ -3,10 +3,10 @@
 
 import { changes, specOf } from "../changes.js";
 import { faultsAt, keyAt } from "../cluster_state.js";
-import { profile, profileAfter } from "../faults.js";
 import { faultTurns } from "../happenings.js";
 import { isAgreed } from "../material.js";
 import { expecting, label, numberOf, step } from "../operations.js";
+import { profile, profileAfter } from "../profiles.js";
 import { flow, span } from "../writing.js";
 
 /** Shorter times between two steps are not written down. */

@@ -1,6 +1,7 @@
 // Asks who somebody is, where the cluster wants to know. The access key stays in this tab: requests
 // are signed here.
 
+import { card } from "../board.js";
 import { element } from "../dom.js";
 import { subtle } from "./signing.js";
 
@@ -21,7 +22,7 @@ export function signingIn(why, done) {
     subtle();
   } catch ({ message }) {
     const reasons = [why, message].map((it) => element("p", {}, it));
-    return element("main", { class: "sign-in" }, element("h1", {}, "Not at this address"), reasons);
+    return element("main", {}, card("sign-in", element("h1", {}, "Not at this address"), reasons));
   }
   const field = (name, words, type) =>
     element(
@@ -32,12 +33,12 @@ export function signingIn(why, done) {
     );
   const form = element(
     "form",
-    { class: "sign-in" },
+    { class: "card sign-in" },
     element("h1", {}, "Sign in"),
     element("p", { class: "soft" }, why),
     field("accessKeyId", "Access key ID", "text"),
     field("secretAccessKey", "Secret access key", "password"),
-    element("button", {}, "Sign in"),
+    element("button", { class: "main" }, "Sign in"),
   );
   form.addEventListener("submit", (event) => {
     event.preventDefault();

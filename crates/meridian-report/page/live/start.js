@@ -1,6 +1,6 @@
 // Starts the page of a running cluster, and asks who somebody is if the cluster wants to know.
 
-import { element } from "../dom.js";
+import { element, nextFrame } from "../dom.js";
 import { cluster } from "./cluster.js";
 import { consolePage } from "./console_page.js";
 import { follow, parser } from "./events.js";
@@ -18,6 +18,7 @@ async function begin(who, present) {
   const api = cluster({ credentials: who });
   present ??= await askedPresent(api);
   const stop = new AbortController();
+  const page = await consolePage(api, present, stop.signal);
   const state = (state, reason) => {
     if (reason?.status !== 403) return page.connected(state === "connected");
     stop.abort();
@@ -25,10 +26,9 @@ async function begin(who, present) {
     document.body.replaceChildren(signingIn(reason.message, begin));
   };
   const open = (signal, last) => api.open("/events", signal, last);
-  follow(open, (events) => page.take(events), state, stop.signal);
-  // The first events are on their way while it is made.
-  const page = consolePage(api, present, stop.signal);
+  await nextFrame();
+  follow(open, page.take, state, stop.signal);
 }
 
 document.head.append(element("link", { rel: "icon", href: "/console/icon.svg" }));
-begin(credentials(), first);
+nextFrame().then(() => begin(credentials(), first));

@@ -107,3 +107,21 @@ test("a region that has not heard of a rotation shows its own state of a materia
   spans[0].snapshot.materials = [{ id: "aa", held: true, state: "NON_CURRENT" }];
   assert.deepEqual(matrix(life, spans)[0].notes, [[], ["encrypts here"]]);
 });
+
+test("old materials share a row, but for those of which there is something to say", () => {
+  const { life, spans } = cluster({ held: true });
+  life.materials = ["a", "b", "c", "d", "e"];
+  for (const { snapshot } of spans) {
+    const stateOf = (id) => (id === "e" ? "CURRENT" : "NON_CURRENT");
+    snapshot.materials = life.materials.map((id) => ({ id, held: true, state: stateOf(id) }));
+  }
+  spans[1].snapshot.materials[1].held = false;
+  assert.deepEqual(
+    matrix(life, spans).map((row) => [row.name, ...row.cells]),
+    [
+      ["3 older", "has", "has"],
+      ["M2", "has", "missing"],
+      ["M5", "has", "has"],
+    ],
+  );
+});

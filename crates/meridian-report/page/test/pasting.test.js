@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 
 import { faultsAt } from "../cluster_state.js";
 import { copies } from "../copying.js";
-import { profile } from "../faults.js";
+import { profile } from "../profiles.js";
 import { happenings } from "../happenings.js";
 import { scenarioText } from "../live/scenario_text.js";
 import { followed } from "./followed.js";

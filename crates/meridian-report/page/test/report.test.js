@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { verdict } from "../headline.js";
-import { spanLabels } from "../keys.js";
+import { spanLabels } from "../material.js";
 import { wholePromises } from "../promises.js";
 import { kinds, outcome, requests } from "../refusals.js";
 

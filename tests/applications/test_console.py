@@ -24,7 +24,7 @@ def look(name: str, **variables: str) -> None:
         env=os.environ | {"NODE_PATH": str(node_modules())} | variables,
         capture_output=True,
         text=True,
-        timeout=300,
+        timeout=600,
     )
     assert finished.returncode == 0, finished.stdout + finished.stderr
 

@@ -2,8 +2,8 @@
 
 import { button, drawn, element } from "./dom.js";
 
-/** What the bar at the top holds: the name, something to say, and `tools` at its end. */
-export function bar(said, tools, help) {
+/** What the bar at the top holds: the name, what is `said`, a `state` that often changes, and buttons. */
+export function bar({ said, state, back, help }) {
   const globe = drawn(
     "svg",
     { "viewBox": "0 0 32 32", "aria-hidden": "true" },
@@ -15,7 +15,9 @@ export function bar(said, tools, help) {
   return [
     element("b", { class: "brand" }, globe, "Meridian"),
     said,
-    element("div", { class: "tools" }, tools, button("?", help, keyboard)),
+    element("div", { class: "tools" }, state),
+    back,
+    button("?", help, keyboard),
   ];
 }
 

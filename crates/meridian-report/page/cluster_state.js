@@ -3,7 +3,8 @@
 
 import { addCalls, KEPT_MS } from "./calls.js";
 import { changes } from "./changes.js";
-import { firstAfter, insert } from "./time.js";
+import { addRefusal } from "./refusals.js";
+import { firstAfter } from "./time.js";
 import { keyName, short } from "./words.js";
 
 /** A cluster of which nothing is known but its regions. */
@@ -28,6 +29,8 @@ export function nothing(regions = []) {
     /** By region and operation. */
     calls: new Map(),
     refusals: [],
+    /** The same, but those that repeat one another are one. */
+    refusalRuns: [],
   };
 }
 
@@ -122,8 +125,10 @@ const LEARN = {
   refused(cluster, { at_ms, region, operation, key_id, code, message }) {
     const key = key_id && [...cluster.keys.keys()].find((it) => key_id.endsWith(keyName(it)));
     const where = cluster.regions[region];
-    insert(cluster.refusals, { at_ms, region: where, operation, key, code, cause: message });
-    while (cluster.refusals[0].at_ms < at_ms - KEPT_MS) cluster.refusals.shift();
+    addRefusal(cluster, { at_ms, region: where, operation, key, code, cause: message });
+    for (const list of [cluster.refusals, cluster.refusalRuns]) {
+      while (list[0].at_ms < at_ms - KEPT_MS) list.shift();
+    }
   },
 };
 

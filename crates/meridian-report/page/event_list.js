@@ -17,10 +17,11 @@ import {
 import { shownTime } from "./shown_time.js";
 import { moment } from "./words.js";
 
-/** How many are shown before a moment and after it. */
-const AROUND = { before: 12, after: 4 };
-/** Enough to find the next one, although many things happen in the same millisecond. */
-const NEIGHBOURS = { before: 200, after: 1 };
+/** How many are shown from the chosen one down, and above it. */
+const BELOW = 12;
+const ABOVE = 4;
+/** So many things may happen in the millisecond of the chosen one. */
+const AT_ONCE_MAX = 100;
 /** What is said of faults, or of a region, at most when two moments are compared. */
 const SAID_MAX = 6;
 
@@ -33,20 +34,24 @@ const KINDS = { "refused": "refusal", "fault began": "fault-began", "fault ended
  */
 export function eventList(look, { endpoint, recording } = {}) {
   const host = element("div", { class: "events" });
+  const whole = card("", heading("What happened", recording?.button), recording?.element, host);
   /** What was looked at and what is shown, so that nothing is drawn again without need. */
   let looked;
   let shown;
   let cluster;
   let chosenId;
-  let { before } = AROUND;
+  let below = BELOW;
+  /** Somebody has chosen another one since the list was drawn. */
+  let hasMoved = false;
 
   function showMore() {
-    before *= 2;
+    below *= 2;
     look.set({});
   }
 
   function choose(it) {
     chosenId = idOf(it);
+    hasMoved = true;
     const { fromMs, toMs } = shownTime(cluster, look);
     const half = (toMs - fromMs) / 2;
     const isShown = it.at_ms >= fromMs && it.at_ms <= toMs;
@@ -56,13 +61,13 @@ export function eventList(look, { endpoint, recording } = {}) {
 
   function draw(known) {
     const { at, other } = look;
-    const looks = [known.learned, at, other, chosenId, before].join();
+    const looks = [known.learned, at, other, chosenId, below].join();
     if (known === cluster && looks === looked) return;
     cluster = known;
-    const found = happenings(cluster, at ?? Infinity, { ...AROUND, before: before + 1 });
-    const hasMore = found.filter((it) => it.at_ms <= (at ?? Infinity)).length > before;
-    if (hasMore) found.pop();
-    const chosen = at === undefined ? undefined : pick(found, chosenId, at);
+    const { all, place } = around(at);
+    const chosen = at === undefined ? undefined : all[place];
+    const found = all.slice(Math.max(0, place - ABOVE), place + below);
+    const hasMore = all.length > place + below;
     const told = found.map((it) => [idOf(it), it === chosen, sentence(cluster, it)]);
     const now = JSON.stringify([at, other, told, hasMore]);
     if (host.querySelector("ul:active")) return;
@@ -70,6 +75,7 @@ export function eventList(look, { endpoint, recording } = {}) {
     if (now === shown) return;
     shown = now;
     const rows = found.map((it) => row(it, it === chosen, it === (chosen ?? found[0])));
+    const hasFocus = host.contains(document.activeElement);
     show(
       host,
       other !== undefined && comparison(cluster, at, other),
@@ -78,6 +84,24 @@ export function eventList(look, { endpoint, recording } = {}) {
         : element("p", { class: "soft" }, "Nothing has happened yet."),
       hasMore && button("Show earlier ones", showMore, { id: "earlier", class: "link" }),
     );
+    if (hasMoved && chosen) reveal(rows[found.indexOf(chosen)], hasFocus);
+    hasMoved = false;
+  }
+
+  /** The list may scroll, but not the page: somebody may be looking at the map. */
+  function reveal(item, takesFocus) {
+    if (takesFocus) item.firstChild.focus({ preventScroll: true });
+    // Its place is known without extra work once the browser has laid the page out.
+    const observer = new IntersectionObserver(
+      ([{ boundingClientRect: box, rootBounds }]) => {
+        observer.disconnect();
+        whole.scrollTop +=
+          Math.min(0, box.top - rootBounds.top) ||
+          Math.max(0, box.bottom - Math.min(rootBounds.bottom, innerHeight));
+      },
+      { root: whole },
+    );
+    observer.observe(item);
   }
 
   /** The Tab key stops at one row; the arrow keys lead to the others. */
@@ -116,41 +140,36 @@ export function eventList(look, { endpoint, recording } = {}) {
     );
   }
 
+  /** What happened around a moment, and the place of the chosen one or of the last one before it. */
+  function around(at = Infinity) {
+    const before = below + 1 + (at === Infinity ? 0 : AT_ONCE_MAX);
+    const all = happenings(cluster, at, { before, after: ABOVE });
+    const chosen = all.findIndex((it) => it.at_ms === at && idOf(it) === chosenId);
+    return { all, place: chosen < 0 ? all.findLastIndex((it) => it.at_ms > at) + 1 : chosen };
+  }
+
   /** Goes to what happened next after the moment, or last before it. */
   function step(isLater) {
     if (!cluster) return;
-    const { at = Infinity } = look;
-    const found = happenings(cluster, at, NEIGHBOURS);
-    const chosen = pick(found, chosenId, at);
-    const place = chosen ? found.indexOf(chosen) : found.length;
-    const next = found[isLater ? place - 1 : chosen?.at_ms === at ? place + 1 : place];
+    const { all, place } = around(look.at);
+    const next = all[isLater ? place - 1 : all[place]?.at_ms === look.at ? place + 1 : place];
     if (next) choose(next);
   }
 
   host.addEventListener("keydown", (event) => {
-    const all = [...host.querySelectorAll(".event")];
-    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const next = by && all[all.indexOf(event.target) + by];
-    if (!next || !all.includes(event.target)) return;
+    if (!event.target.matches(".event") || !["ArrowUp", "ArrowDown"].includes(event.key)) return;
     event.preventDefault();
-    next.focus();
-    next.click();
+    step(event.key === "ArrowUp");
   });
 
   return {
-    element: card("", heading("What happened", recording?.button), recording?.element, host),
+    element: whole,
     draw,
     shortcuts: {
       ArrowLeft: { written: "←", words: "go to what happened before", run: () => step(false) },
       ArrowRight: { written: "→", words: "go to what happened next", run: () => step(true) },
     },
   };
-}
-
-/** The one that was chosen, or the last one before the moment. */
-function pick(found, id, at) {
-  const before = found.filter((it) => it.at_ms <= at);
-  return before.find((it) => idOf(it) === id && it.at_ms === at) ?? before[0];
 }
 
 function comparison(cluster, at, other) {

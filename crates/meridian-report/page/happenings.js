@@ -6,7 +6,6 @@ import { faultsAt, keyAlias, keyAt } from "./cluster_state.js";
 import { effectWords, placeWords } from "./effects.js";
 import { materialName } from "./material.js";
 import { profile } from "./profiles.js";
-import { timeless } from "./refusals.js";
 import { firstAfter } from "./time.js";
 import { count, duration, keyName, short } from "./words.js";
 
@@ -50,7 +49,9 @@ export function sentence(cluster, it) {
     return `${placeWords(it.fault.fault)}: healed after ${duration(it.at_ms - it.fault.began_ms)}`;
   }
   if (it.type === "refused") {
-    const times = it.times > 1 ? ` ${count(it.times, "time")}` : "";
+    // Of many refusals, a running cluster tells only some.
+    const some = cluster.beganMs === undefined ? "" : " at least";
+    const times = it.times > 1 ? `${some} ${count(it.times, "time")}` : "";
     return `${it.operation} in ${it.region} was refused${times}: ${it.code}: ${unarned(cluster, it.cause)}`;
   }
   const life = cluster.keys.get(it.key);
@@ -59,21 +60,12 @@ export function sentence(cluster, it) {
   return WORDS[it.type]({ ...it, id, key: keyAlias(life) ?? id, material });
 }
 
-/** Refusals of one kind are one happening, if no more than this lies between them. */
-const TOGETHER_MS = 2000;
-/** Refusals that are looked at, at most. */
-const REFUSALS_MAX = 100;
-
 /** Up to so many things that happened around a moment, the newest first. */
 export function happenings(cluster, ms, lengths) {
   const parts = [
     near(cluster.changes, ms, lengths),
     near(faultTurns(cluster), ms, lengths),
-    near(
-      together(near(cluster.refusals, ms, { before: REFUSALS_MAX, after: REFUSALS_MAX })),
-      ms,
-      lengths,
-    ),
+    near(cluster.refusalRuns, ms, lengths).map((it) => ({ ...it, ...named(it.cause) })),
   ];
   const all = parts.flat().sort((one, other) => one.at_ms - other.at_ms);
   return near(all, ms, lengths).reverse();
@@ -99,30 +91,6 @@ export function faultTurns({ faults }) {
   return turns.filter(isFirst).sort((one, other) => one.at_ms - other.at_ms);
 }
 
-function together(refusals) {
-  const groups = [];
-  const open = new Map();
-  for (const refusal of refusals) {
-    const { region, operation, key, code, cause } = refusal;
-    const kind = [region, operation, key, code, timeless(cause)].join();
-    const same = open.get(kind);
-    if (same && refusal.at_ms - same.last_ms <= TOGETHER_MS) {
-      Object.assign(same, { last_ms: refusal.at_ms, times: same.times + 1 });
-      continue;
-    }
-    const group = {
-      ...refusal,
-      ...named(refusal.cause),
-      type: "refused",
-      times: 1,
-      last_ms: refusal.at_ms,
-    };
-    groups.push(group);
-    open.set(kind, group);
-  }
-  return groups;
-}
-
 const ARN = /arn:[\w-]+:kms:[\w-]+:(\d{12}):(key|alias)\/([\w/-]+)/;
 
 /** The key or the alias that a refusal names. */
@@ -135,7 +103,8 @@ function named(message) {
 /** The same with names in place of ARNs. */
 function unarned({ keys }, message) {
   return message.replaceAll(new RegExp(ARN, "g"), (_, account, kind, id) => {
-    const life = kind === "key" && keys.get(`${account}/${id}`);
+    if (kind === "alias") return id;
+    const life = keys.get(`${account}/${id}`);
     return (life && keyAlias(life)) || short(id);
   });
 }

@@ -104,6 +104,10 @@ function lines(axis) {
  */
 function follow(drawn, note, shown, moves) {
   let cursor;
+  /** After a click, the arrow keys go on through the events instead. */
+  let isClicked = false;
+  drawn.addEventListener("pointerup", () => (isClicked = true));
+  drawn.addEventListener("blur", () => (isClicked = false));
   const itemAt = (to) => shown.rows[to?.row]?.items[to.item];
   const look = (to) => {
     if (cursor?.row === to?.row && cursor?.item === to?.item) return;
@@ -158,7 +162,7 @@ function follow(drawn, note, shown, moves) {
     if (event.key === "Enter" && item) moves.choose(item.from_ms, event.shiftKey);
     const by = { "+": 0.5, "=": 0.5, "-": 2 }[event.key];
     if (by) moves.zoom(by, item?.from_ms);
-    const to = moved(items(), cursor, event.key);
+    const to = isClicked ? undefined : moved(items(), cursor, event.key);
     if (to || by) event.preventDefault();
     if (to || event.key === "Escape") look(to);
   });

@@ -1,9 +1,26 @@
 // Requests that were not answered at once. An outage refuses many for one cause: they are one line.
 
+import { firstAfter, insert } from "./time.js";
 import { duration, list } from "./words.js";
 
+/** Refusals of one kind are one run, if no more than this lies between them. */
+const TOGETHER_MS = 2000;
+/** A run ends after this time, or one that goes on would not be among the newest events. */
+const RUN_MAX_MS = 60_000;
+
+/** Adds a refusal to those of a cluster, and to its run. */
+export function addRefusal({ refusals, refusalRuns: runs }, refusal) {
+  const { at_ms, region, operation, key, code, cause } = refusal;
+  const kind = [region, operation, key, code, timeless(cause)].join();
+  const recent = runs.slice(firstAfter(runs, at_ms - RUN_MAX_MS), firstAfter(runs, at_ms));
+  const run = recent.findLast((it) => it.kind === kind && at_ms - it.last_ms <= TOGETHER_MS);
+  if (run) Object.assign(run, { last_ms: Math.max(run.last_ms, at_ms), times: run.times + 1 });
+  else insert(runs, { ...refusal, type: "refused", kind, times: 1, last_ms: at_ms });
+  insert(refusals, refusal);
+}
+
 /** What a cause says but for its times. */
-export function timeless(cause) {
+function timeless(cause) {
   return cause.replaceAll(/[\d.]+ m?s\b/g, "");
 }
 

@@ -41,10 +41,11 @@ const NEW_MS = 1000;
 /** What a region says of the key: words, and the material that encrypts. */
 function keyIn(life, span, ms) {
   if (!span) return {};
+  const encrypts = span.state === "Enabled" ? span.current : null;
   return {
     key: spanLabels(life, span).join(" · "),
-    material: span.current && materialName(life, span.current),
-    colour: materialColour(life, span.current),
+    material: encrypts && materialName(life, encrypts),
+    colour: materialColour(life, encrypts),
     changed: !span.isOlder && ms - span.from_ms < NEW_MS ? span.from_ms : undefined,
   };
 }

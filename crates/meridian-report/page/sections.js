@@ -14,6 +14,7 @@ import { looking } from "./look.js";
 import { regionMap } from "./map.js";
 import { promisesSection } from "./promises.js";
 import { prose } from "./prose.js";
+import { addRefusal } from "./refusals.js";
 import { shortcuts } from "./shortcuts.js";
 import { timeline } from "./timeline.js";
 import { count, duration, grouped, list, moment } from "./words.js";
@@ -44,10 +45,7 @@ export function sections(report) {
     const ms = look.at ?? cluster.toMs;
     const name = element("span", { class: "run soft" }, report.name);
     const back = look.at !== undefined && backToNow("Back to the end", toEnd);
-    update(
-      top,
-      bar(name, back, () => keyboard.showModal()),
-    );
+    update(top, bar({ said: name, back, help: () => keyboard.showModal() }));
     update(when, look.at === undefined ? "At the end of the run" : `At ${moment(Math.round(ms))}`);
     update(keys, keyView(cluster, key, ms, { find, other: look.other }));
     map.draw(cluster, ms, { key });
@@ -108,7 +106,7 @@ function clusterOf({ regions, events, application, clients, length_ms }) {
       addCalls(cluster.calls, region, operation, { ...span, ...became });
     }
   }
-  cluster.refusals = refusals;
+  for (const refusal of refusals) addRefusal(cluster, refusal);
   return cluster;
 }
 

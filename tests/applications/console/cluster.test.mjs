@@ -61,6 +61,7 @@ test("a refused call leads to the change that caused it, which can be copied", a
   const row = event(page, /Encrypt in eu-west-1 was refused: .*shut is disabled/);
   await row.click();
   await button(page, "eu-west-1 disabled shut").click();
+  await event(page, "eu-west-1 disabled shut").and(page.locator(":focus")).waitFor();
   await page.getByRole("button", { name: "Copy as aws" }).click();
   await page.getByText(`aws kms disable-key --region eu-west-1 --key-id ${KeyId}`).waitFor();
   assert.deepEqual(page.complaints, []);
@@ -176,7 +177,55 @@ test("the arrow keys go through what happened, and all that changes is on one sc
   await page.keyboard.press("ArrowRight");
   await isAt("enabled stepped");
   await table(page, /Enabled, primary\s*Enabled/);
+
+  // They also go on from a moment that was clicked.
+  await page
+    .locator(".life .plot")
+    .first()
+    .click({ position: { x: 1, y: 5 } });
+  await event(page, "enabled stepped")
+    .and(page.locator("[aria-current]"))
+    .waitFor({ state: "detached" });
+  const clicked = page.url();
+  await page.keyboard.press("ArrowRight");
+  await page.waitForURL((url) => url.href !== clicked);
   assert.deepEqual(page.complaints, []);
+});
+
+test("the keyboard goes through many events of one moment, and the list and the focus follow", async () => {
+  const delay = (by_ms) => JSON.stringify({ calls: { region: AP }, delay: { by_ms } });
+  for (let ms = 1; ms <= 14; ms++) {
+    await fetch(`${endpoint}/chaos/faults`, { method: "POST", body: delay(ms) });
+  }
+  const page = await open(undefined, { viewport: { width: 1366, height: 300 } });
+  await event(page, "14 ms late").waitFor();
+  await button(page, "End all").click();
+  await event(page, "healed").first().click();
+  const seen = new Set();
+  for (let press = 0; press < 14; press++) {
+    const chosen = page.locator(".event[aria-current]:focus");
+    const id = await chosen.getAttribute("id");
+    assert.match(await chosen.textContent(), /healed/);
+    seen.add(id);
+    await page.keyboard.press(press % 2 ? "ArrowLeft" : "ArrowDown");
+    await page.locator(`[id="${id}"][aria-current]`).waitFor({ state: "detached" });
+  }
+  assert.equal(seen.size, 14);
+  await page.waitForFunction(() => {
+    const { top, bottom } = document.querySelector("[aria-current]").getBoundingClientRect();
+    return top > 0 && bottom <= innerHeight;
+  });
+});
+
+test("the clock goes on, and the focus stays at the button beside it", async () => {
+  const page = await open();
+  const help = page.getByRole("button", { name: "What the keyboard does" });
+  await help.press("Enter");
+  await page.getByRole("dialog").getByText("find a key").waitFor();
+  const time = await page.locator(".clock").textContent();
+  await page.locator(".clock", { hasNotText: time }).waitFor();
+  await page.keyboard.press("Escape");
+  await help.and(page.locator(":focus")).waitFor();
 });
 
 test("the timeline stays under the hand, although an earlier moment has no actions", async () => {

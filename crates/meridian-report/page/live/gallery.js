@@ -60,19 +60,16 @@ export function gallery(api, act, showKey) {
     else playing.hidden = true;
   }
 
-  function fill() {
-    const instead = ({ status, message }) =>
-      element("p", { class: "soft" }, status === 403 ? message : ONLY_UP);
-    const items = (found) =>
-      element(
-        "ul",
-        {},
-        found.map((it) => trouble(it, play)),
-      );
-    return all()
-      .then(items, instead)
-      .then((it) => host.append(it))
-      .then(watch);
+  async function fill() {
+    try {
+      const items = (await all()).map((it) => trouble(it, play));
+      host.append(element("ul", {}, items));
+      watch();
+    } catch ({ status, message }) {
+      // Without an answer, the next picture asks again.
+      if (!status) loaded = undefined;
+      else host.append(element("p", { class: "soft" }, status === 403 ? message : ONLY_UP));
+    }
   }
 
   watch();

@@ -18,25 +18,24 @@ export function headline(
   const faults = faultsAt(known, ms).filter((it) => !profile(it)).length;
   const isPast = (look.at ?? look.to) !== undefined;
   const time = moment(Math.round(ms));
-  const showIt = () => show?.(about[0].key);
-  return bar(
-    [
-      element("h1", {}, mark(good), words),
-      about &&
-        !about.includes(shown) &&
-        button(`Show ${nameOf(about[0])}`, showIt, { id: "show", class: "small" }),
-    ],
-    [
+  const isElsewhere = about && !about.includes(shown);
+  const clock = { class: isConnected && !isPast ? "clock live" : "clock" };
+  return bar({
+    said: [element("h1", {}, mark(good), words), isElsewhere && showButton(about[0], show)],
+    state: [
       faults > 0 && tag("bad", count(faults, "fault")),
-      element(
-        "span",
-        { class: isConnected && !isPast ? "clock live" : "clock" },
-        look.at === undefined ? time.slice(0, 8) : time,
-      ),
-      isPast && backToNow("Back to now", now),
+      element("span", clock, look.at === undefined ? time.slice(0, 8) : time),
     ],
+    back: isPast && backToNow("Back to now", now),
     help,
-  );
+  });
+}
+
+function showButton(life, show) {
+  return button(`Show ${nameOf(life)}`, () => show?.(life.key), {
+    id: `show ${life.key}`,
+    class: "small",
+  });
 }
 
 /** How many keys or regions are named. */

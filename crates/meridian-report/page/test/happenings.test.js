@@ -95,7 +95,7 @@ test("a refusal leads to the change of its key, and to the faults that were ther
   );
   assert.deepEqual(told(known), [
     "us-east-1 – eu-west-1: healed after 2.0 s",
-    "Encrypt in eu-west-1 was refused 2 times: DisabledException: orders is disabled.",
+    "Encrypt in eu-west-1 was refused at least 2 times: DisabledException: orders is disabled.",
     "eu-west-1 disabled orders",
     "us-east-1 – eu-west-1: cut for 2.0 s",
   ]);
@@ -155,6 +155,17 @@ function because(known) {
   const refused = happenings(known, Infinity, ALL).find((it) => it.type === "refused");
   return sentence(known, causeOf(known, refused));
 }
+
+test("a long run of refusals is the same from every moment, and a new one begins each minute", () => {
+  const message = "Alias arn:aws:kms:eu-west-1:111122223333:alias/orders-database is not found.";
+  const each100Ms = Array.from({ length: 700 }, (_, at) => 10 + 100 * at);
+  const known = cluster(...each100Ms.map((ms) => refusal(ms, "NotFoundException", message)));
+  for (const ms of [10, 30_000, Infinity]) {
+    const runs = happenings(known, ms, ALL).map((it) => [it.at_ms, it.times]);
+    assert.deepEqual(runs.flat(), [60_010, 100, 10, 600]);
+  }
+  assert.match(told(known)[0], /Alias orders-database is not found/);
+});
 
 test("a call that is refused before the change is noticed leads to it all the same", () => {
   const disabled = [60, 1, { state: "Disabled", enabled: false }];

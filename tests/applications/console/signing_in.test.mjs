@@ -17,6 +17,7 @@ async function signIn(page, id, secret) {
 test("one signs in with an access key that may read the history", async () => {
   const page = await secure();
   await page.getByRole("heading", { name: "Sign in" }).waitFor();
+  assert.equal(await page.getByRole("alert").count(), 0, "nobody has done anything wrong yet");
   assert.deepEqual(await barriers(page), []);
   await signIn(page, "AKIAIDLER", "idler-secret");
   await page.getByText("is not authorized to perform: meridian:ReadHistory").waitFor();

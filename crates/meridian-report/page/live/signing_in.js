@@ -16,12 +16,14 @@ export function forget() {
   sessionStorage.removeItem(KEPT);
 }
 
-/** A form for an access key. It says why it asks. */
-export function signingIn(why, done) {
+const WHY = "This cluster asks who you are. Your access key stays in this tab.";
+
+/** A form for an access key. `refusal` says why the cluster did not take the last one. */
+export function signingIn(refusal, done) {
   try {
     subtle();
   } catch ({ message }) {
-    const reasons = [why, message].map((it) => element("p", {}, it));
+    const reasons = [WHY, message].map((it) => element("p", {}, it));
     return element("main", {}, card("sign-in", element("h1", {}, "Not at this address"), reasons));
   }
   const field = (name, words, type) =>
@@ -34,8 +36,9 @@ export function signingIn(why, done) {
   const form = element(
     "form",
     { class: "card sign-in" },
-    element("h1", {}, "Sign in"),
-    element("p", { class: "soft" }, why),
+    element("h1", {}, "Sign in to Meridian"),
+    element("p", { class: "soft" }, WHY),
+    refusal && element("p", { class: "bad", role: "alert" }, refusal),
     field("accessKeyId", "Access key ID", "text"),
     field("secretAccessKey", "Secret access key", "password"),
     element("button", { class: "main" }, "Sign in"),

@@ -23,7 +23,7 @@ async function begin(who, present) {
     if (reason?.status !== 403) return page.connected(state === "connected");
     stop.abort();
     forget();
-    document.body.replaceChildren(signingIn(reason.message, begin));
+    document.body.replaceChildren(signingIn(who && reason.message, begin));
   };
   const open = (signal, last) => api.open("/events", signal, last);
   await nextFrame();

@@ -27,7 +27,7 @@ async function picture(page, name) {
 }
 
 const narrow = { viewport: { width: 1000, height: 900 } };
-const wide = { viewport: { width: 1360, height: 1100 } };
+const wide = { viewport: { width: 1400, height: 1100 } };
 
 async function report() {
   const directory = mkdtempSync(join(tmpdir(), "report-"));

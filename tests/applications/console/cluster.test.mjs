@@ -198,7 +198,7 @@ test("the keyboard goes through many events of one moment, and the list and the 
     await fetch(`${endpoint}/chaos/faults`, { method: "POST", body: delay(ms) });
   }
   const page = await open(undefined, { viewport: { width: 1366, height: 300 } });
-  await event(page, "14 ms late").waitFor();
+  await page.locator(".bar").getByText("14 faults").waitFor();
   await button(page, "End all").click();
   await event(page, "healed").first().click();
   const seen = new Set();
@@ -231,6 +231,7 @@ test("the clock goes on, and the focus stays at the button beside it", async () 
 test("the timeline stays under the hand, although an earlier moment has no actions", async () => {
   await sharedKey("steady");
   const page = await open(undefined, { viewport: { width: 1280, height: 1400 } });
+  await page.getByText("All its regions say the same.").waitFor();
   await page.getByText("All actions").click();
   const picture = page.getByRole("application");
   const { y, width } = await picture.boundingBox();
@@ -369,7 +370,6 @@ for (const colorScheme of ["light", "dark"]) {
       const page = await open(undefined, { colorScheme, ...(viewport && { viewport }) });
       await page.getByRole("heading", { name: /^checked/, level: 2 }).waitFor();
       await event(page, "got its replica of checked").first().click();
-      await page.getByText("Real troubles").scrollIntoViewIfNeeded();
       await page.getByRole("link", { name: "See it" }).first().waitFor();
       assert.deepEqual(await barriers(page), []);
       await page.keyboard.press("Escape");

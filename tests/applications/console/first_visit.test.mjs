@@ -52,7 +52,6 @@ test("material whose bytes went with another tab can be discarded", async () => 
 test("a real trouble has its page, is played here, and can be stopped from any tab", async () => {
   const page = await open();
   await page.getByText("All actions").hover();
-  await page.getByText("Real troubles").scrollIntoViewIfNeeded();
   const trouble = page.getByRole("listitem").filter({ hasText: "one region never imports" });
   const play = trouble.getByRole("button", { name: "Play it here" });
   const link = trouble.getByRole("link", { name: "See it" });

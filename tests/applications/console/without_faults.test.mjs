@@ -26,7 +26,6 @@ test("one sees everything and can break nothing", async () => {
   await page.mouse.down();
   await page.mouse.move(x, y + 90, { steps: 8 });
   await page.mouse.up();
-  await page.getByText("Real troubles").scrollIntoViewIfNeeded();
   await page.getByText("Only a cluster that `meridian up` has started can play them.").waitFor();
   for (const role of ["menuitem", "combobox"]) assert.equal(await page.getByRole(role).count(), 0);
   assert.equal(await page.getByRole("button", { name: "End all" }).count(), 0);

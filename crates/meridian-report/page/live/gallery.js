@@ -9,15 +9,15 @@ const PLAYING_MS = 500;
 const ONLY_UP = "Only a cluster that `meridian up` has started can play them.";
 
 /**
- * The troubles as an `element`, and a line that says what is `playing`. `showKey` gets
- * the key of one that was started here. `load` asks for them, which has the cluster simulate them all.
+ * The troubles as an `element`, and a line that says what is `playing`. `showKey` gets the key of
+ * one that was started here. `load` asks for them, which has the cluster simulate them all.
  */
 export function gallery(api, act, showKey) {
   const words = element("span", { role: "status" });
   const left = element("span", { class: "soft" });
   const end = button("Stop", stop);
   const playing = element("p", { class: "playing", hidden: true }, words, left, end);
-  const host = card("gallery", heading("Real troubles that others met in production"));
+  const host = card("gallery", heading("Real troubles, to see and to play"));
   let replays;
   let isPlaying = false;
   let wantsKey = false;

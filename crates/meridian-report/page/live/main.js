@@ -11,6 +11,7 @@ import { tellTimeOfDay } from "../words.js";
 import { headline } from "./headline.js";
 import { presentOf } from "./present.js";
 
+/** How long the table waits for the map at most. */
 const PAINTED_MS = 150;
 
 async function draw(known) {

@@ -10,7 +10,7 @@ const PAUSE_MS = 1000;
 /** How long the browser may take to begin to save a file. */
 const SAVING_MS = 10_000;
 
-/** A `button` that records, and an `element` with the scenario as it grows. `draw(cluster)` keeps it up to date. */
+/** A `button` that records, and an `element` with the scenario, which `draw(cluster)` lets grow. */
 export function recording() {
   const title = "Makes a scenario of what you do from now on";
   const record = button("Record", toggle, {

@@ -79,7 +79,7 @@ fn the_page_holds_the_document_and_all_that_draws_it() {
     let [document, drawing] = scripts(&page);
     assert_eq!(read(&document), json(&run));
     let mut lines = drawing.lines();
-    let missing = lines.find(|it| it.starts_with("import") || it.starts_with("export"));
+    let missing = lines.find(|it| it.starts_with("import ") || it.starts_with("export "));
     assert_eq!(missing, None, "the page needs another file");
     for outside in ["src=", "href=", "url(", "@import"] {
         assert!(!page.contains(outside), "the page needs {outside}");

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { faultsAt, keyAt, learn, nothing } from "../cluster_state.js";
 import { found } from "../find.js";
 import { isAgreed, matrix, situation } from "../material.js";
+import { scene } from "../scene.js";
 
 const PENDING = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
 const KEY = "111122223333/mrk-1";
@@ -122,6 +123,25 @@ test("old materials share a row, but for those of which there is something to sa
       ["3 older", "has", "has"],
       ["M2", "has", "missing"],
       ["M5", "has", "has"],
+    ],
+  );
+});
+
+test("two regions that are both primary do not agree", () => {
+  const { known, spans } = cluster({ held: true, reported: true });
+  assert.equal(isAgreed(known.regions, spans), true);
+  assert.equal(isAgreed(known.regions, [spans[0], { ...spans[1], primary: true }]), false);
+});
+
+test("on the map, a region that cannot use a key has no material and no colour", () => {
+  const { known, life, spans } = cluster({ held: true });
+  const key = { ...spans[1].snapshot, state: "Disabled" };
+  learn(known, { type: "saw", at_ms: 9, region: 1, key });
+  assert.deepEqual(
+    scene(known, 9, life).regions.map((it) => [it.material, it.colour]),
+    [
+      ["M1", "m0"],
+      [null, "none"],
     ],
   );
 });

@@ -13,7 +13,11 @@ const name = ({ fault }) => `${placeWords(fault)} ${effectWords(fault)}`;
 
 /** Faults by what they do where, those of a profile as one. */
 export function grouped(faults) {
-  const by = (name) => Object.entries(Object.groupBy(faults, (it) => profile(it) ?? name(it)));
+  function by(name) {
+    const groups = {};
+    for (const it of faults) (groups[profile(it) ?? name(it)] ??= []).push(it);
+    return Object.entries(groups);
+  }
   const rows = by(name);
   return rows.length > ROWS_MAX ? by((it) => it.kind.replaceAll("_", " ")) : rows;
 }

@@ -18,7 +18,8 @@ export function lanesOf({ calls, regions }, axis) {
     const sums = sumsOf(it, axis, bucketMs);
     return sums.length ? [{ ...it, sums, sum: sums.reduce(add, noCalls()) }] : [];
   });
-  const byRegion = Map.groupBy(shown, (it) => it.region);
+  const byRegion = new Map(shown.map((it) => [it.region, []]));
+  for (const it of shown) byRegion.get(it.region).push(it);
   const room = shown.length > LANES_MAX ? Math.floor(LANES_MAX / byRegion.size) || 1 : Infinity;
   const lanes = regions.flatMap((region) =>
     shared(byRegion.get(region) ?? [], room).map(([name, parts]) => ({

@@ -28,9 +28,9 @@ export const MEANINGS = {
 /** The promises, with the checks of their parts: `R5, …` is a part of the first promise R5. */
 export function wholePromises(promises) {
   const number = (it) => /^R\d+/.exec(it.promise)?.[0];
-  const parts = Map.groupBy(promises, (it) => /^R\d+, /.test(it.promise));
-  const whole = (parts.get(false) ?? []).map((it) => ({ ...it }));
-  for (const part of parts.get(true) ?? []) {
+  const isPart = (it) => /^R\d+, /.test(it.promise);
+  const whole = promises.filter((it) => !isPart(it)).map((it) => ({ ...it }));
+  for (const part of promises.filter(isPart)) {
     const of = whole.find((it) => number(it) === number(part));
     if (of) of.checked = Math.max(of.checked, part.checked);
   }

@@ -54,10 +54,8 @@ export function performing(api, until, tell) {
         const { AWSAccountId, KeyId } = answer?.KeyMetadata ?? {};
         known.key ??= `${AWSAccountId}/${KeyId}`;
       }
-      const away = Object.groupBy(
-        calls.filter((it) => it.region !== home),
-        (it) => it.region,
-      );
+      const away = {};
+      for (const it of calls) if (it.region !== home) (away[it.region] ??= []).push(it);
       const late = new Set();
       const tellOfLate = () => {
         const who = list([...late]);

@@ -23,6 +23,7 @@ const env = {
   PATH: `${dirname(process.env.MERIDIAN_BIN)}:${process.env.PATH}`,
   AWS_ACCESS_KEY_ID: "test",
   AWS_SECRET_ACCESS_KEY: "test",
+  AWS_EC2_METADATA_DISABLED: "true",
 };
 const shell = (text) => promisify(exec)(`set -e\n${text}`, { cwd, env });
 const copied = (it, way) => new Map(copies(known, it, endpoint)).get(way);

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 from cluster import binary
+from programs import node_modules
 
 CLIENTS = Path(__file__).resolve().parents[2] / "clients"
 
@@ -27,7 +28,7 @@ def test_the_python_package():
 
 
 def test_the_javascript_package():
-    run(("node", "--test"), CLIENTS / "javascript", NODE_PATH=os.environ["MERIDIAN_NODE_MODULES"])
+    run(("node", "--test"), CLIENTS / "javascript", NODE_PATH=str(node_modules()))
 
 
 def test_the_fixture_is_the_cluster_of_meridian_test():

@@ -1,6 +1,7 @@
 """The console, in a real browser."""
 
 import os
+import shutil
 import socket
 import subprocess
 import time
@@ -19,6 +20,8 @@ CONSOLE = Path(__file__).with_name("console")
 
 def look(name: str, **variables: str) -> None:
     """Runs a file of tests with a browser."""
+    if not shutil.which("google-chrome"):
+        program("chromium")
     finished = subprocess.run(
         [program("node"), "--test", "--test-reporter=spec", str(CONSOLE / f"{name}.test.mjs")],
         env=os.environ | {"NODE_PATH": str(node_modules())} | variables,

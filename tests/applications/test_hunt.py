@@ -12,6 +12,7 @@ import pytest
 
 from calls import eventually
 from cluster import binary
+from programs import node_modules
 
 SAMPLES = Path(__file__).with_name("samples")
 
@@ -27,17 +28,32 @@ MISTAKES = {
     "deletes_old_material": "without any trouble, ciphertexts open only in us-east-1",
 }
 
+# The kind of trouble that shows the mistake. The quick run tries only that one.
+TROUBLES = {
+    "reverts_an_alias": "late-reads",
+    "caches_a_data_key": "rotations",
+    "creates_a_key_twice": "lost-answers",
+    "asks_one_region": "regions-down",
+    "deletes_old_material": "expired-material",
+}
+
+# This sample must survive a delay of 1 s with its timeout of 2 s.
+FULL_HUNTS = [
+    pytest.param(it, marks=pytest.mark.serial) if it == "waits_too_briefly" else it
+    for it in MISTAKES
+]
+
 
 def hunt(*arguments):
     return subprocess.run(
-        [binary(), "hunt", *arguments], capture_output=True, text=True, timeout=400
+        [binary(), "hunt", *arguments], capture_output=True, text=True, timeout=800
     )
 
 
 def application(name, *arguments):
     keys = SAMPLES / "keys.yaml"
-    # Other tests run beside these.
-    options = ("--keys", keys, "--jobs", "2", "--budget", "5m")
+    # The test's timeout ends first, so what is tried does not depend on the machine's speed.
+    options = ("--keys", keys, "--jobs", "2", "--budget", "1h")
     return (*options, "--", sys.executable, SAMPLES / f"{name}.py", *arguments)
 
 
@@ -46,9 +62,19 @@ def test_every_sample_application_has_its_sentence():
     assert samples == set(MISTAKES)
 
 
-@pytest.mark.parametrize("name", MISTAKES)
+@pytest.mark.slow
+@pytest.mark.parametrize("name", FULL_HUNTS)
 def test_a_mistake_is_found_and_its_line_repeats_it(name, tmp_path):
-    hunted = hunt("--junit", tmp_path / "junit.xml", *application(name))
+    check_mistake(name, tmp_path)
+
+
+@pytest.mark.parametrize("name", TROUBLES)
+def test_a_mistake_is_found_with_only_its_trouble(name, tmp_path):
+    check_mistake(name, tmp_path, "--only", TROUBLES[name])
+
+
+def check_mistake(name, tmp_path, *options):
+    hunted = hunt(*options, "--junit", tmp_path / "junit.xml", *application(name))
     assert hunted.returncode == 1, hunted.stderr
     assert MISTAKES[name] in hunted.stderr
     suite = ElementTree.parse(tmp_path / "junit.xml").getroot()
@@ -61,7 +87,11 @@ def test_a_mistake_is_found_and_its_line_repeats_it(name, tmp_path):
         assert repeated.returncode == 1, repeated.stderr
 
 
-@pytest.mark.parametrize("name", MISTAKES)
+@pytest.mark.parametrize(
+    "name",
+    # One sample keeps its full hunt in the quick run.
+    [it if it == "asks_one_region" else pytest.param(it, marks=pytest.mark.slow) for it in MISTAKES],
+)
 def test_nothing_is_found_in_a_repaired_application(name):
     hunted = hunt(*application(name, "repaired"))
     assert hunted.returncode == 0, hunted.stderr
@@ -83,7 +113,7 @@ test('an order is encrypted', async () => {
 def test_the_tests_that_fail_are_named(tmp_path, monkeypatch):
     (tmp_path / "orders.test.js").write_text(IN_JAVASCRIPT)
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("NODE_PATH", os.environ["MERIDIAN_NODE_MODULES"])
+    monkeypatch.setenv("NODE_PATH", str(node_modules()))
     hunted = hunt("--only", "late-reads", "--", "node", "--test")
     assert hunted.returncode == 1, hunted.stderr
     assert "orders.test.js::an order is encrypted" in hunted.stderr

@@ -6,12 +6,13 @@ import sys
 from pathlib import Path
 
 from cluster import binary
+from programs import program
 
 PAGE = Path(__file__).resolve().parents[2] / "crates" / "meridian-report" / "page"
 
 
 def test_the_functions_of_the_page():
-    command = ("node", "--test")
+    command = (program("node"), "--test")
     # The aws command is installed beside Python.
     path = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))
     environment = os.environ | {"MERIDIAN_BIN": str(binary()), "PATH": path}

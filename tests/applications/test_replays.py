@@ -35,7 +35,13 @@ def harm(application):
     return application["keys_left"] + sum(risk["replicated"] for risk in application["at_risk"])
 
 
-@pytest.mark.parametrize("name", NAMES)
+# This sample must give up after 2 s, while its replica takes 3 s.
+CASES = [
+    pytest.param(it, marks=pytest.mark.serial) if it == "waits_too_briefly" else it for it in NAMES
+]
+
+
+@pytest.mark.parametrize("name", CASES)
 def test_only_the_repaired_application_survives(name, tmp_path):
     code, application = replay(name, tmp_path / "mistaken")
     repaired_code, repaired = replay(name, tmp_path / "repaired", "repaired")

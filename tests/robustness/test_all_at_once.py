@@ -22,6 +22,9 @@ ROUND_S = 30.0
 LASTS_S = (1.0, 12.0)
 HEARS_S = 30.0
 
+# The final check reads all that the clients have written, so it grows with the run.
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(2 * SECONDS + 600)]
+
 
 @pytest.fixture
 def draw() -> random.Random:

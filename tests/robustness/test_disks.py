@@ -12,6 +12,8 @@ from cluster import AP, EU, US
 from machines import Machines, wait
 from nemeses import DAMAGES, kinds_of_files
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("damage", DAMAGES)
 def test_a_node_gets_over_damage_to_any_file(machines: Machines, damage: Callable[[Path], None]):

@@ -21,7 +21,7 @@ GOES_ON_S = 5.0
 TRUSTED_S = 1.5
 
 
-@pytest.mark.parametrize("leads", [pytest.param(False, marks=pytest.mark.short), True])
+@pytest.mark.parametrize("leads", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_calls_go_on_while_a_node_hangs(machines: Machines, leads: bool):
     leader = machines.leader(EU)
     hung = next(it for it in machines.of(EU) if (it is leader) == leads)
@@ -40,7 +40,6 @@ def test_calls_go_on_while_a_node_hangs(machines: Machines, leads: bool):
     assert slowest < GOES_ON_S
 
 
-@pytest.mark.short
 def test_no_call_fails_while_nodes_are_started_again(machines: Machines):
     client = Client(machines.of(US))
     key = client.call(EU, "CreateKey")["KeyMetadata"]["KeyId"]
@@ -55,7 +54,6 @@ def test_no_call_fails_while_nodes_are_started_again(machines: Machines):
         wait(f"{machine} is back", lambda: machine.is_with(machines.leader(EU)), 30)
 
 
-@pytest.mark.short
 def test_a_clock_that_is_ahead_makes_nothing_fall_due(machines: Machines):
     client = Client(machines.all)
     key = client.call(US, "CreateKey")["KeyMetadata"]["KeyId"]
@@ -78,7 +76,6 @@ def test_a_clock_that_is_ahead_makes_nothing_fall_due(machines: Machines):
         assert state == "PendingDeletion"
 
 
-@pytest.mark.short
 def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(machines: Machines):
     client, impatient = Client(machines.all), Client(machines.all, timeout_s=2)
     key = client.call(EU, "CreateKey")["KeyMetadata"]["KeyId"]
@@ -103,11 +100,11 @@ def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(m
     assert damages() == before
 
 
-@pytest.mark.short
 def test_a_crash_leaves_no_memory_on_a_disk(machines: Machines):
     assert resource.prlimit(machines.all[0].process.pid, resource.RLIMIT_CORE) == (0, 0)
 
 
+@pytest.mark.slow
 def test_strangers_who_only_begin_leave_room_for_others(machines: Machines):
     crowded = machines.of(AP)[1]
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -10,13 +10,12 @@ from machines import Machines, wait
 from nemeses import apart
 
 
-@pytest.mark.short
 def test_regions_hear_each_other_soon_after_packets_were_dropped(machines: Machines):
-    # Beside other tests it may take longer than on a machine of its own.
-    assert heard_after_s(machines, dropped_s=10) < 5.0
+    assert heard_after_s(machines, dropped_s=10) < 2.0
 
 
-@pytest.mark.parametrize("dropped_s", [10, 40, 75])
+@pytest.mark.slow
+@pytest.mark.parametrize("dropped_s", [40, 75])
 def test_it_takes_two_seconds_at_most_after_any_outage(own_machines: Machines, dropped_s: int):
     with at_work(lambda: Client(own_machines.all)):
         assert heard_after_s(own_machines, dropped_s) < 2.0

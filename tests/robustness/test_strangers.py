@@ -8,8 +8,6 @@ from contextlib import ExitStack
 from itertools import takewhile
 from pathlib import Path
 
-import pytest
-
 from cluster import EU, US, binary
 from machines import PEERS, Machine, Machines, sh, wait
 from nemeses import misconfigured
@@ -18,7 +16,6 @@ from nemeses import misconfigured
 HTTP_2 = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 
 
-@pytest.mark.short
 def test_a_wrong_port_is_named_and_does_no_harm(machines: Machines):
     wrong = machines.of(EU)[2]
     with misconfigured(wrong):
@@ -45,7 +42,6 @@ def heard(machine: Machine, dress: Callable[[socket.socket], socket.socket]) -> 
         return b""
 
 
-@pytest.mark.short
 def test_peers_do_not_talk_to_strangers(machines: Machines, tmp_path: Path):
     sh(binary(), "secrets", "create", "--dir", tmp_path, "--regions", US)
     leader = machines.leader(US)
@@ -58,7 +54,6 @@ def test_peers_do_not_talk_to_strangers(machines: Machines, tmp_path: Path):
     assert len(heard(leader, lambda it: it)) <= 7
 
 
-@pytest.mark.short
 def test_strangers_who_keep_silent_at_a_port_for_peers_make_nobody_wait(machines: Machines):
     machine = machines.of(EU)[0]
     with ExitStack() as strangers:
@@ -73,7 +68,6 @@ def test_strangers_who_keep_silent_at_a_port_for_peers_make_nobody_wait(machines
                 assert encrypted.recv(1000)
 
 
-@pytest.mark.short
 def test_ports_are_open_to_others_only_if_somebody_says_so():
     command = [binary(), "up", "--ephemeral", "--listen", "0.0.0.0:4599"]
     up = subprocess.run(command, capture_output=True, text=True, timeout=20)

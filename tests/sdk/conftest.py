@@ -1,16 +1,7 @@
 """Unmodified clients against a real running cluster: those that docs/guide/keys.md lists,
 the AWS CLI, and a Python gRPC client that learns the schema by reflection.
 
-    cargo build --release
-    python3 -m venv .venv
-    .venv/bin/pip install -r tests/sdk/requirements.txt
-    npm ci --prefix tests/sdk/js
-    .venv/bin/pytest tests/sdk
-
-MERIDIAN_BIN names another binary than the newest one under target/, and
-MERIDIAN_NODE_MODULES another place than tests/sdk/js/node_modules. The programs of
-programs.txt have to be on the PATH, and a test whose program is missing is skipped.
-ANSIBLE_COLLECTIONS_PATH names the folder with Ansible's collection amazon.aws.
+docs/testing.md says how to run them.
 
 Most tests share one cluster of three regions with three nodes each, and make keys of their
 own. Tests that need another one (with a seed, faults, a proxy, an audit log, a clock to
@@ -29,6 +20,7 @@ import surroundings  # noqa: E402, F401
 from cluster import AP, EU, SA, US, Cluster, started  # noqa: E402
 from hsm_clusters import seed_in  # noqa: E402
 from wire import Wire  # noqa: E402
+
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     produced.put_last(items)

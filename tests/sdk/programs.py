@@ -11,24 +11,27 @@ from pathlib import Path
 import pytest
 
 from cluster import ACCOUNT, Cluster
+from install import skip_reason
 
 ENDS_S = 120.0
 
 
 def program(name: str) -> str:
-    """The path of a program; a test that needs one that is not installed is skipped."""
+    """The path of a program. Skips the test, with the install command, if it is missing."""
     found = shutil.which(name, path=f"{Path(sys.executable).parent}:{os.environ['PATH']}")
     if found is None:
-        pytest.skip(f"{name} is not installed")
+        pytest.skip(skip_reason(name))
     return found
 
 
 def node_modules() -> Path:
     """Where the packages for JavaScript are: MERIDIAN_NODE_MODULES says it, or `npm ci` in
     tests/sdk/js puts them there."""
+    program("node")
     js = Path(__file__).with_name("js")
     modules = Path(os.environ.get("MERIDIAN_NODE_MODULES", js / "node_modules"))
-    assert (modules / "@aws-sdk").is_dir(), f"{modules} is empty: npm ci in {js}"
+    if not (modules / "@aws-sdk").is_dir():
+        pytest.skip(skip_reason("npm"))
     return modules
 
 

@@ -4,9 +4,13 @@ import json
 from functools import partial
 from pathlib import Path
 
+import pytest
+
 from cluster import ACCOUNT, EU, US, Cluster
 from key_set import KeySet
 from programs import environment, output
+
+pytestmark = pytest.mark.slow
 
 
 def play(cluster: Cluster, home: Path, playbook: str, **variables: str) -> bool:

@@ -8,7 +8,8 @@ The blocks of a page run from top to bottom in a directory of their own:
 - a `text` block is part of what the block before it prints
 - a `json` block has a fault on each line
 
-A page begins with a cluster of its own. `meridian up` starts another one in its place.
+A page begins with a cluster of its own, unless it only simulates. `meridian up` starts another
+one in its place.
 """
 
 from __future__ import annotations
@@ -17,7 +18,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 import textwrap
@@ -27,7 +27,7 @@ from pathlib import Path
 import pytest
 
 from cluster import Cluster, binary
-from programs import node_modules
+from programs import node_modules, program
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
@@ -42,24 +42,11 @@ PROGRAMS = {"python": ("example.py", "python"), "javascript": ("example.mjs", "n
 # Commands of pages that the test replaces or leaves out, and why.
 INSTEAD = {
     "cargo run --release -- up": ("meridian up", "it compiles for minutes"),
-    "tests/run": ("", "this test is part of it"),
     "tests/packages": ("", "it builds an optimized program, and installs packages"),
     "cargo run --release -p meridian-bench": ("", "it measures for minutes"),
     "cargo run --release -p meridian-judge --example linearizability": ("", "it measures for minutes"),
     "UPDATE=1 cargo test -p meridian-tests --test tidy fidelity": ("", "tests/run runs it"),
-    "meridian test --profile instant,aws-typical -- python example.py": (
-        "meridian test --profile instant,aws-typical -- python example.py || test $? = 1",
-        "it fails, as its page says",
-    ),
     "meridian hunt -- pytest tests/": ("", "the next example hunts"),
-    "meridian hunt -- python example.py": (
-        "meridian hunt -- python example.py || test $? = 1",
-        "it finds something, as its page says",
-    ),
-    "meridian test --scenario late-alias.yaml -- python example.py": (
-        "meridian test --scenario late-alias.yaml -- python example.py || test $? = 1",
-        "it fails, as its page says",
-    ),
     "deploy/local/cluster start": ("", "tests/tests/local.rs runs it, on free ports"),
     "deploy/local/cluster status": ("", "tests/tests/local.rs runs it, on free ports"),
     "deploy/local/cluster stop": ("", "tests/tests/local.rs runs it, on free ports"),
@@ -71,6 +58,23 @@ INSTEAD = {
         "",
         "test_grpc_reflection.py makes such calls; grpcurl is no Python package",
     ),
+}
+
+# Commands that start this test or the linters are left out, too.
+GATE = re.compile(r"^(\w+=\S+ )*(tests/run|tests/lint|\.ci/run)\b.*$", re.M)
+
+# Commands that must exit with 1, as their pages say.
+FAILING = (
+    "meridian hunt -- python example.py",
+    "meridian test --profile instant,aws-typical -- python example.py",
+    "meridian test --scenario late-alias.yaml -- python example.py",
+)
+
+# The quick run replaces a slow command of these pages. tests/run --all also runs it as written.
+FASTER = {
+    "README.md": ("meridian hunt --", "meridian hunt --only slow-regions --"),
+    "docs/guide/hunt.md": ("meridian hunt --", "meridian hunt --only late-reads --"),
+    "docs/guide/simulate.md": ("--seeds 1000 ", "--seeds 20 "),
 }
 
 FENCED = r"^```(\w*)\n((?s:.*?))^```$"
@@ -91,8 +95,9 @@ class Terminal(Cluster):
         self.directory = directory
         for folder in ("deploy", "proto"):
             (directory / folder).symlink_to(ROOT / folder)
-        (directory / "node_modules").symlink_to(node_modules())
         (directory / "meridian").symlink_to(binary())
+        (directory / "variables").touch()
+        self.replacement = ("", "")
 
     def flags_of_up(self) -> list[str]:
         return list(self.flags)
@@ -110,6 +115,10 @@ class Terminal(Cluster):
         """Runs commands; what they print."""
         for command, (instead, _) in INSTEAD.items():
             commands = f"\n{commands}".replace(f"\n{command}\n", f"\n{instead}\n")
+        for command in FAILING:
+            checked = f"status=0; {command} || status=$?; test $status = 1"
+            commands = commands.replace(f"\n{command}\n", f"\n{checked}\n")
+        commands = GATE.sub("", commands).replace(*self.replacement)
         before, *clusters = re.split(r"^meridian up", commands, flags=re.M)
         printed = self._run(before)
         for cluster in clusters:
@@ -121,8 +130,15 @@ class Terminal(Cluster):
     def run_program(self, language: str, text: str) -> str:
         """Saves a program and runs it; what it prints."""
         name, interpreter = PROGRAMS[language]
+        if language == "javascript":
+            self.link_node_modules()
         (self.directory / name).write_text(self.here(text))
         return self.type(f"{interpreter} {name}")
+
+    def link_node_modules(self) -> None:
+        link = self.directory / "node_modules"
+        if not link.exists():
+            link.symlink_to(node_modules())
 
     def here(self, text: str) -> str:
         """The text with the cluster's own address for the usual one."""
@@ -149,7 +165,6 @@ class Terminal(Cluster):
 def terminal(tmp_path: Path) -> Iterator[Terminal]:
     terminal = Terminal(tmp_path)
     try:
-        terminal.up("--ephemeral")
         yield terminal
     finally:
         terminal.stop()
@@ -162,9 +177,25 @@ def lines(text: str) -> list[str]:
 
 @pytest.mark.parametrize("page", [str(page.relative_to(ROOT)) for page in PAGES if examples(page)])
 def test_the_examples_of_a_page_work(page, terminal):
+    terminal.replacement = FASTER.get(page, ("", ""))
+    run_examples(page, terminal)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("page", FASTER)
+def test_slow_examples_work_as_written(page, terminal):
+    run_examples(page, terminal)
+
+
+def run_examples(page: str, terminal: Terminal) -> None:
     shown = examples(ROOT / page)
-    if any(text.startswith("buf ") for _, text in shown) and not shutil.which("buf"):
-        pytest.skip("buf is not installed")
+    for _, text in shown:
+        for name in re.findall(r"^(buf|curl|openssl) ", text, re.M):
+            program(name)
+            if name == "buf":
+                terminal.link_node_modules()
+    if not all(re.fullmatch(r"meridian .* --simulate\s*", text) for _, text in shown):
+        terminal.up("--ephemeral")
     for language, text in shown:
         if language == "yaml":
             name = text.partition("\n")[0].removeprefix("# ")
@@ -203,4 +234,5 @@ def test_the_grpc_clients_work_where_signatures_are_verified(terminal):
 
 def test_every_exception_is_still_on_a_page():
     everything = "".join(f"\n{text}" for page in PAGES for _, text in examples(page))
-    assert [command for command in INSTEAD if f"\n{command}\n" not in everything] == []
+    assert [it for it in (*INSTEAD, *FAILING) if f"\n{it}\n" not in everything] == []
+    assert [page for page, (it, _) in FASTER.items() if it not in (ROOT / page).read_text()] == []

@@ -215,22 +215,23 @@ def outcome(call: Callable[[], object], arn: str) -> tuple[str, str | None]:
     return "ok", None
 
 
-@pytest.mark.parametrize("state", STATES)
-@pytest.mark.parametrize("operation", key_states.TABLE)
-def test_an_operation_is_refused_in_the_states_of_the_table(specimens, shared, operation, state):
-    if operation in UNSERVED:
-        pytest.skip(f"{operation} is not served")
-    if key_states.cell(operation, state) == "-":
-        pytest.skip("AWS: this cannot be")
+def can_occur(operation: str, state: str) -> bool:
+    """Whether a key that the operation accepts can be in this state."""
     if not KINDS.get(operation, SYMMETRIC).is_symmetric and state in key_states.UNREACHABLE:
-        pytest.skip(key_states.UNREACHABLE[state])
+        return False
+    departure, _ = key_states.DEPARTURES.get((operation, state), (None, None))
+    return operation not in UNSERVED and "-" not in (key_states.cell(operation, state), departure)
+
+
+CELLS = [(it, state) for it in key_states.TABLE for state in STATES if can_occur(it, state)]
+
+
+@pytest.mark.parametrize(("operation", "state"), CELLS)
+def test_an_operation_is_refused_in_the_states_of_the_table(specimens, shared, operation, state):
     word = key_states.cell(operation, state)
     departure = key_states.DEPARTURES.get((operation, state))
     if departure is not None:
-        assert departure[0] != word, "a departure that is none"
         word = departure[0]
-        if word == "-":
-            pytest.skip(departure[1])
     it = specimen(specimens, shared, operation, state)
     code, text = outcome(lambda: CALLS[operation](it), it.arn)
     if word == "ok":
@@ -240,6 +241,11 @@ def test_an_operation_is_refused_in_the_states_of_the_table(specimens, shared, o
     assert code == wanted, text
     if wanted_text is not None:
         assert text == wanted_text
+
+
+def test_every_departure_differs_from_the_table():
+    for cell, (word, _) in key_states.DEPARTURES.items():
+        assert word != key_states.cell(*cell), cell
 
 
 def test_every_operation_of_the_table_has_a_call():

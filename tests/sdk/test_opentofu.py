@@ -13,6 +13,8 @@ from calls import eventually, key_state, new_material
 from cluster import ACCOUNT, EU, STOP_S, US
 from programs import environment, output, program
 
+pytestmark = pytest.mark.slow
+
 ATTACH = re.compile(r"""TF_REATTACH_PROVIDERS='{"[^"]*":(.*)}'""")
 
 
@@ -20,7 +22,7 @@ ATTACH = re.compile(r"""TF_REATTACH_PROVIDERS='{"[^"]*":(.*)}'""")
 def provider(cluster, tmp_path):
     """The variable with which OpenTofu finds the provider. It runs until the test ends, since
     OpenTofu would start it several times for each command, which takes seconds."""
-    folder = Path(program("tofu")).parents[1] / "plugins"
+    folder = Path(program("tofu")).resolve().parents[1] / "plugins"
     [path] = folder.glob("*/hashicorp/aws/*/*/terraform-provider-aws*")
     log = tmp_path / "provider"
     with log.open("w") as out:

@@ -1,8 +1,12 @@
 """sops, unmodified: a file whose data key is encrypted under a key of Meridian."""
 
+import pytest
+
 from cluster import EU, US
 from key_set import KeySet
 from programs import environment, output
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_file_is_read_in_every_region_after_a_rotation(cluster, tmp_path):

@@ -11,6 +11,8 @@ from cluster import EU, STOP_S, US
 from key_set import KeySet
 from programs import environment, output, program
 
+pytestmark = pytest.mark.slow
+
 CONFIGURATION = """
 disable_mlock = true
 storage "file" {{ path = "data" }}

@@ -2,6 +2,7 @@
 that a running cluster obeys, put there in two lines of plain HTTP."""
 
 import json
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -79,9 +80,14 @@ def test_faults_that_begin_at_once_are_all_there(chaos):
     assert {it["id"] for it in faults(chaos)} == ids
 
 
+@pytest.mark.serial
 def test_a_fault_ends_by_itself(chaos):
-    with chaos.fault(**link(US, EU), pause={}, duration_ms=300):
+    began = time.monotonic()
+    with chaos.fault(**link(US, EU), pause={}, duration_ms=1000) as fault_id:
+        assert [it["id"] for it in faults(chaos)] == [fault_id]
         eventually(lambda: faults(chaos), [])
+        # The cluster counts whole milliseconds.
+        assert time.monotonic() - began > 0.99
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from calls import create_key, describe, encrypt, error_code, eventually, key_state
+from calls import create_key, describe, encrypt, eventually, key_state
 from cluster import AP, EU, US, Cluster
+
+pytestmark = pytest.mark.serial
 
 # Each goes through its story many times, side by side, so that all cores are busy.
 STORIES, CLIENTS = 120, 6
@@ -22,16 +24,16 @@ def answered_early(cluster: Cluster) -> int:
 def check_new_replicas(cluster: Cluster) -> None:
     us, eu = cluster.kms(US), cluster.kms(EU)
 
-    def is_missed(_) -> bool:
+    def story(_) -> str:
         key = create_key(us, MultiRegion=True)["KeyId"]
         ciphertext = encrypt(us, key)
         us.replicate_key(KeyId=key, ReplicaRegion=EU)
-        return error_code(lambda: eu.decrypt(CiphertextBlob=ciphertext)) is not None
+        assert eu.decrypt(CiphertextBlob=ciphertext)["Plaintext"] == b"a secret"
+        assert key_state(eu, key) == "Enabled"
+        return key
 
-    before = answered_early(cluster)
     with ThreadPoolExecutor(CLIENTS) as pool:
-        missed = sum(pool.map(is_missed, range(STORIES)))
-    assert missed <= answered_early(cluster) - before < STORIES / 2
+        assert len(set(pool.map(story, range(STORIES)))) == STORIES
 
 
 def test_a_replica_can_be_used_as_soon_as_it_is_answered(cluster):
@@ -71,9 +73,6 @@ def test_both_regions_show_a_new_primary_as_soon_as_it_is_answered(cluster):
             (it["KeyState"], it["MultiRegionConfiguration"]["PrimaryKey"]["Region"]) for it in both
         }
 
-    before, missed = answered_early(cluster), 0
     for old, new in [(US, EU), (EU, US)] * 10:
-        eventually(shown, {("Enabled", old)})
         cluster.kms(old).update_primary_region(KeyId=key, PrimaryRegion=new)
-        missed += shown() != {("Enabled", new)}
-    assert missed <= answered_early(cluster) - before < 10
+        assert shown() == {("Enabled", new)}

@@ -170,9 +170,15 @@ test("the arrow keys go through what happened, and all that changes is on one sc
   for (const key of ["ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
   await isAt("disabled stepped");
   await table(page, "Disabled");
-  for (const part of [".regions-map", ".key", ".timeline header", ".event[aria-current]"]) {
-    const { y, height } = await page.locator(part).first().boundingBox();
-    assert.ok(y + height <= 900, `${part} is on the screen`);
+  await page.locator(".timeline .row.life", { hasText: EU }).waitFor();
+  for (const part of [".regions-map", ".key", ".timeline .row", ".event[aria-current]"]) {
+    const boxes = await page
+      .locator(part)
+      .evaluateAll((all) => all.map((it) => it.getBoundingClientRect().toJSON()));
+    assert.ok(boxes.length > 0, `${part} is there`);
+    for (const { top, bottom, height } of boxes) {
+      assert.ok(height > 0 && top >= 0 && bottom <= 900, `${part} is at ${top} to ${bottom} px`);
+    }
   }
   await page.keyboard.press("ArrowRight");
   await isAt("enabled stepped");

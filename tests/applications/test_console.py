@@ -1,6 +1,5 @@
 """The console, in a real browser."""
 
-import os
 import shutil
 import socket
 import subprocess
@@ -11,32 +10,43 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
+import pytest
+
 from cluster import ACCOUNT, AP, EU, POLL_S, START_S, US, Cluster, binary, started
+from node_tests import run_node_tests
 from programs import node_modules, program
 from test_seed import allowing, write
 
 CONSOLE = Path(__file__).with_name("console")
+# The tests of cluster.test.mjs in the quick run, by the start of their names.
+QUICK = (
+    "a change of an application is seen at once",
+    "a refused call leads to the change",
+    "a link is pulled apart",
+    "the timeline compares two moments",
+    "the arrow keys go through what happened",
+    "the page runs no script but its own",
+    "a key is found by the keyboard alone",
+)
 
 
-def look(name: str, **variables: str) -> None:
+def look(name: str, only: tuple[str, ...] = (), **variables: str) -> None:
     """Runs a file of tests with a browser."""
     if not shutil.which("google-chrome"):
         program("chromium")
-    finished = subprocess.run(
-        [program("node"), "--test", "--test-reporter=spec", str(CONSOLE / f"{name}.test.mjs")],
-        env=os.environ | {"NODE_PATH": str(node_modules())} | variables,
-        capture_output=True,
-        text=True,
-        timeout=600,
-    )
-    assert finished.returncode == 0, finished.stdout + finished.stderr
+    file = CONSOLE / f"{name}.test.mjs"
+    run_node_tests([file], only, NODE_PATH=str(node_modules()), **variables)
 
 
-def test_the_console_of_a_cluster(tmp_path: Path):
+@pytest.mark.parametrize(
+    "only", [pytest.param(QUICK, id="quick"), pytest.param((), id="all", marks=pytest.mark.slow)]
+)
+def test_the_console_of_a_cluster(tmp_path: Path, only: tuple[str, ...]):
     with started(Cluster(tmp_path, (US, EU, AP), nodes_per_region=3)) as cluster:
-        look("cluster", MERIDIAN_ENDPOINT=cluster.endpoint)
+        look("cluster", only, MERIDIAN_ENDPOINT=cluster.endpoint)
 
 
+@pytest.mark.slow
 def test_a_first_visit(tmp_path: Path):
     with started(Cluster(tmp_path, (US, EU, AP), nodes_per_region=3)) as cluster:
         look("first_visit", MERIDIAN_ENDPOINT=cluster.endpoint)

@@ -13,6 +13,7 @@ import pytest
 from calls import eventually
 from cluster import binary
 from programs import node_modules
+from test_replays import keys_of
 
 SAMPLES = Path(__file__).with_name("samples")
 
@@ -28,9 +29,9 @@ MISTAKES = {
     "deletes_old_material": "without any trouble, ciphertexts open only in us-east-1",
 }
 
-# The kind of trouble that shows the mistake. The quick run tries only that one.
+# The kind of trouble that shows the mistake. The quick run tries only that one. The examples in
+# the documentation hunt with slow-regions and late-reads.
 TROUBLES = {
-    "reverts_an_alias": "late-reads",
     "caches_a_data_key": "rotations",
     "creates_a_key_twice": "lost-answers",
     "asks_one_region": "regions-down",
@@ -51,9 +52,8 @@ def hunt(*arguments):
 
 
 def application(name, *arguments):
-    keys = SAMPLES / "keys.yaml"
     # The test's timeout ends first, so what is tried does not depend on the machine's speed.
-    options = ("--keys", keys, "--jobs", "2", "--budget", "1h")
+    options = ("--keys", keys_of(name), "--jobs", "2", "--budget", "1h")
     return (*options, "--", sys.executable, SAMPLES / f"{name}.py", *arguments)
 
 

@@ -13,12 +13,17 @@ SAMPLES = Path(__file__).with_name("samples")
 NAMES = sorted(path.stem for path in SAMPLES.glob("*.py") if path.stem != "common")
 
 
+def keys_of(name):
+    """The seed file with the keys that a sample begins with."""
+    return SAMPLES / ("imported_key.yaml" if name == "deletes_old_material" else "keys.yaml")
+
+
 def replay(name, directory, *arguments):
     """The exit code, and what the report says of the application."""
     scenario = SAMPLES / f"{name}.yaml"
     # Where somebody rotates a key, the scenario has to make that key.
     has_keys = "\nkeys:" in scenario.read_text()
-    keys = () if has_keys else ("--keys", SAMPLES / "keys.yaml")
+    keys = () if has_keys else ("--keys", keys_of(name))
     command = (sys.executable, SAMPLES / f"{name}.py", *arguments)
     finished = subprocess.run(
         [binary(), "test", "--scenario", scenario, *keys, "--report", directory, "--", *command],

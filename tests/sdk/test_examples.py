@@ -70,11 +70,11 @@ FAILING = (
     "meridian test --scenario late-alias.yaml -- python example.py",
 )
 
-# The quick run replaces a slow command of these pages. tests/run --all also runs it as written.
+# The quick run replaces the slow commands of these pages. --all also runs them as written.
 FASTER = {
-    "README.md": ("meridian hunt --", "meridian hunt --only slow-regions --"),
-    "docs/guide/hunt.md": ("meridian hunt --", "meridian hunt --only late-reads --"),
-    "docs/guide/simulate.md": ("--seeds 1000 ", "--seeds 20 "),
+    "README.md": {"meridian hunt --": "meridian hunt --only slow-regions --"},
+    "docs/guide/hunt.md": {"meridian hunt --": "meridian hunt --only late-reads --"},
+    "docs/guide/simulate.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }
 
 FENCED = r"^```(\w*)\n((?s:.*?))^```$"
@@ -97,7 +97,7 @@ class Terminal(Cluster):
             (directory / folder).symlink_to(ROOT / folder)
         (directory / "meridian").symlink_to(binary())
         (directory / "variables").touch()
-        self.replacement = ("", "")
+        self.replacements: dict[str, str] = {}
 
     def flags_of_up(self) -> list[str]:
         return list(self.flags)
@@ -118,7 +118,9 @@ class Terminal(Cluster):
         for command in FAILING:
             checked = f"status=0; {command} || status=$?; test $status = 1"
             commands = commands.replace(f"\n{command}\n", f"\n{checked}\n")
-        commands = GATE.sub("", commands).replace(*self.replacement)
+        for slow, fast in self.replacements.items():
+            commands = commands.replace(slow, fast)
+        commands = GATE.sub("", commands)
         before, *clusters = re.split(r"^meridian up", commands, flags=re.M)
         printed = self._run(before)
         for cluster in clusters:
@@ -177,7 +179,7 @@ def lines(text: str) -> list[str]:
 
 @pytest.mark.parametrize("page", [str(page.relative_to(ROOT)) for page in PAGES if examples(page)])
 def test_the_examples_of_a_page_work(page, terminal):
-    terminal.replacement = FASTER.get(page, ("", ""))
+    terminal.replacements = FASTER.get(page, {})
     run_examples(page, terminal)
 
 
@@ -235,4 +237,5 @@ def test_the_grpc_clients_work_where_signatures_are_verified(terminal):
 def test_every_exception_is_still_on_a_page():
     everything = "".join(f"\n{text}" for page in PAGES for _, text in examples(page))
     assert [it for it in (*INSTEAD, *FAILING) if f"\n{it}\n" not in everything] == []
-    assert [page for page, (it, _) in FASTER.items() if it not in (ROOT / page).read_text()] == []
+    for page, replacements in FASTER.items():
+        assert [it for it in replacements if it not in (ROOT / page).read_text()] == [], page

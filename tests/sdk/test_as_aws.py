@@ -145,6 +145,7 @@ def test_a_client_of_another_service_reads_what_is_served_here(cluster, service,
 
 
 def test_a_program_that_is_run_reaches_other_hosts_through_the_proxy(cluster):
+    program("curl")
     with ThreadingHTTPServer(("127.0.0.1", 0), Bucket) as other:
         Thread(target=other.serve_forever, daemon=True).start()
         curl = 'curl --silent --show-error --noproxy "" --proxytunnel --proxy "$HTTPS_PROXY"'

@@ -93,7 +93,7 @@ def system_packages(programs: Sequence[str], allowed: bool) -> None:
         sudo = [] if os.geteuid() == 0 else ["sudo"]
         apt_get = [*sudo, "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-qq"]
         _run(*apt_get, "update")
-        _run(*apt_get, "install", "--yes", "--no-install-recommends", *packages)
+        _run(*apt_get, "install", "--yes", *packages)
 
 
 def python_packages(requirements: Path) -> None:

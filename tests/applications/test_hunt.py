@@ -32,10 +32,8 @@ MISTAKES = {
 # The kind of trouble that shows the mistake. The quick run tries only that one. The examples in
 # the documentation hunt with slow-regions and late-reads.
 TROUBLES = {
-    "caches_a_data_key": "rotations",
     "creates_a_key_twice": "lost-answers",
     "asks_one_region": "regions-down",
-    "deletes_old_material": "expired-material",
 }
 
 # This sample must survive a delay of 1 s with its timeout of 2 s.

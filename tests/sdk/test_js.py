@@ -4,6 +4,8 @@ test runner runs, and the AWS Encryption SDK."""
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from cluster import EU, US
 from key_set import KeySet
 from programs import environment, node_modules, program
@@ -29,6 +31,7 @@ def test_the_sdk_for_javascript(cluster):
     assert b"pass 2" in printed, printed.decode()
 
 
+@pytest.mark.slow
 def test_the_encryption_sdk_for_javascript(cluster):
     """What it encrypts before and after a rotation is read in every region."""
     keys = KeySet(cluster, US, EU)

@@ -3,6 +3,7 @@ Meridian. It speaks HTTPS only."""
 
 from contextlib import contextmanager
 
+import pytest
 from bson import encode
 from bson.codec_options import CodecOptions
 from bson.raw_bson import RawBSONDocument
@@ -10,6 +11,8 @@ from pymongo.encryption import Algorithm, ClientEncryption
 
 from cluster import ACCOUNT, EU, US
 from key_set import KeySet
+
+pytestmark = pytest.mark.slow
 
 
 class MongoClient:

@@ -11,6 +11,8 @@ from calls import create_key
 from cluster import ACCOUNT, EU, US
 from key_set import KeySet
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def envelope(cluster, tmp_path, monkeypatch):

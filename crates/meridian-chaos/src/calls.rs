@@ -171,7 +171,7 @@ mod tests {
         let slow = |by_ms| {
             Effect::Delay(Delay {
                 by_ms,
-                distribution: 0,
+                ..Delay::default()
             })
         };
         let effects = [slow(5), Effect::Lose(()), slow(7), Effect::Reset(())];

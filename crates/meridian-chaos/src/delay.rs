@@ -9,18 +9,16 @@ use crate::odds::Odds;
 /// Powers of two in steps of an eighth, in parts of 256.
 const EIGHTHS: [u64; 8] = [256, 279, 304, 332, 362, 395, 431, 470];
 
-/// The longest delay of a Pareto distribution, as a multiple of the least.
-const PARETO_MOST: u64 = 300;
-
 /// Draws one delay, in milliseconds.
 pub(crate) fn draw_ms(delay: &Delay, odds: &mut dyn Odds) -> u64 {
     let by_ms = delay.by_ms;
-    match delay.distribution() {
+    let drawn_ms = match delay.distribution() {
         Distribution::Constant => by_ms,
         Distribution::Even => odds.below(by_ms.saturating_add(1)),
         Distribution::Normal => {
             let (above, steps) = deviations(odds);
-            let off_ms = (by_ms / 2).saturating_mul(steps) / 1000;
+            let deviation_ms = delay.deviation_ms.unwrap_or(by_ms / 2);
+            let off_ms = deviation_ms.saturating_mul(steps) / 1000;
             match above {
                 true => by_ms.saturating_add(off_ms),
                 false => by_ms.saturating_sub(off_ms),
@@ -39,11 +37,10 @@ pub(crate) fn draw_ms(delay: &Delay, odds: &mut dyn Odds) -> u64 {
         Distribution::Pareto => {
             let part = odds.below(10_000) + 1;
             let root = part.isqrt().max(1);
-            let most_ms = by_ms.saturating_mul(PARETO_MOST);
-            // One in a hundred thousand would be longer still.
-            (by_ms.saturating_mul(100) / root).min(most_ms)
+            by_ms.saturating_mul(100) / root
         }
-    }
+    };
+    drawn_ms.min(delay.max_ms.unwrap_or(u64::MAX))
 }
 
 /// A distance from the mean in thousandths of a standard deviation: the sum of
@@ -62,6 +59,7 @@ mod tests {
         let delay = Delay {
             by_ms: 1000,
             distribution: distribution.into(),
+            ..Delay::default()
         };
         let mut odds = Counting::default();
         let mut drawn: Vec<u64> = (0..1000).map(|_| draw_ms(&delay, &mut odds)).collect();
@@ -84,5 +82,19 @@ mod tests {
         let pareto = drawn(Distribution::Pareto);
         assert!(pareto[0] >= 1000 && pareto[500] < 2000);
         assert!(pareto[998] >= 10_000, "{}", pareto[998]);
+    }
+
+    #[test]
+    fn the_deviation_and_the_maximum_limit_what_is_drawn() {
+        let delay = Delay {
+            by_ms: 1000,
+            distribution: Distribution::Normal.into(),
+            deviation_ms: Some(10),
+            max_ms: Some(1005),
+        };
+        let mut odds = Counting::default();
+        let drawn: Vec<u64> = (0..1000).map(|_| draw_ms(&delay, &mut odds)).collect();
+        assert!((940..1000).contains(drawn.iter().min().unwrap()));
+        assert_eq!(drawn.iter().max(), Some(&1005));
     }
 }

@@ -238,6 +238,7 @@ mod tests {
             let delay = Delay {
                 by_ms,
                 distribution,
+                ..Delay::default()
             };
             fault(At::Region(region.into()), Effect::SlowRotations(delay))
         };

@@ -120,7 +120,7 @@ mod tests {
         let delay = |by_ms| {
             Effect::Delay(Delay {
                 by_ms,
-                distribution: 0,
+                ..Delay::default()
             })
         };
         let all = on_link([delay(20), delay(5), Effect::Repeat(()), Effect::Pause(())]);

@@ -81,6 +81,7 @@ impl Profile {
             fault(Effect::Delay(Delay {
                 by_ms,
                 distribution,
+                ..Delay::default()
             }))
         };
         match self {
@@ -121,6 +122,7 @@ impl Profile {
             let delay = Delay {
                 by_ms,
                 distribution,
+                ..Delay::default()
             };
             Fault::new("", At::Region(region.into()), Effect::SlowReplicas(delay))
         };
@@ -129,6 +131,7 @@ impl Profile {
             let delay = Delay {
                 by_ms,
                 distribution,
+                ..Delay::default()
             };
             Fault::new("", At::Region(region.into()), Effect::SlowRotations(delay))
         };

@@ -12,6 +12,8 @@
 //! All of it is authenticated, together with the encryption context. It names no region:
 //! whoever holds the material of that id can open it.
 
+mod compat;
+
 use std::collections::BTreeMap;
 
 use zeroize::Zeroizing;
@@ -95,9 +97,9 @@ pub fn decrypt(
 ) -> Option<Zeroizing<Vec<u8>>> {
     let parts = Parts::read(blob)?;
     let associated = associated(parts.head, context);
-    let key = hot.message_key(parts.nonce)?;
+    let key = hot.message_key(parts.salt)?;
     let mut padded = Aead::new(&key).take(parts.nonce, &associated, parts.sealed)?;
-    let length = padded.len() - OWN_LEN;
+    let length = padded.len() - parts.padding;
     padded.truncate(length);
     Some(padded)
 }
@@ -116,12 +118,20 @@ struct Parts<'a> {
     head: &'a [u8],
     material_id: &'a [u8; 32],
     key_id: &'a [u8; COMPACT_LEN],
+    /// What the message key is derived from.
+    salt: &'a [u8],
     nonce: &'a [u8; NONCE_LEN],
     sealed: &'a [u8],
+    /// How many bytes follow the plaintext.
+    padding: usize,
 }
 
 impl<'a> Parts<'a> {
     fn read(blob: &'a [u8]) -> Option<Self> {
+        Self::read_current(blob).or_else(|| compat::read(blob))
+    }
+
+    fn read_current(blob: &'a [u8]) -> Option<Self> {
         let (beginning, rest) = blob.split_first_chunk::<5>()?;
         let known = [CiphertextKind::Encrypt, CiphertextKind::DataKey];
         if !known.iter().any(|kind| kind.beginning() == *beginning) {
@@ -136,8 +146,10 @@ impl<'a> Parts<'a> {
             head: &blob[..blob.len() - sealed.len()],
             material_id,
             key_id,
+            salt: nonce,
             nonce,
             sealed,
+            padding: OWN_LEN,
         })
     }
 }

@@ -3,6 +3,7 @@
 use zeroize::Zeroizing;
 
 use crate::Entropy;
+use crate::keyed_hash::KeyedHash;
 
 /// Length in bytes of material, root keys and cluster secrets.
 pub(crate) const SECRET_LEN: usize = 32;
@@ -64,6 +65,11 @@ impl RootKey {
 pub struct ClusterSecret(Secret);
 
 impl ClusterSecret {
+    /// The private key of the authority of nodes that have no certificate file.
+    pub fn node_authority_seed(&self) -> Zeroizing<[u8; SECRET_LEN]> {
+        KeyedHash::new(self.as_bytes()).derive("meridian node authority v1", &[])
+    }
+
     /// A fresh cluster secret.
     pub fn generate(entropy: &mut dyn Entropy) -> Self {
         Self(Secret::generate(entropy))

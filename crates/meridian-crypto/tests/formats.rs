@@ -22,6 +22,7 @@ const MATERIAL_ID: &str = "ac004f0a951fd8f14337baa9e6f6c9ec58e28244640c0fae73931
 const AT_REST: &str = "019a3744504560639ec670b7a1e7641a3cb81d90ff5da1e55d6d71dc2cd96d16d32a712eb5ca7577f252c9ab23755f2dd55d26f007de00205d96926d97";
 const TO_OSLO: &str = "018e0bb7534fcf4f12ac7458fb7ff1cbb77a13d69fd6f94e655f1f24084430bf6b6789376ef5f97e62334ad11b5ed2f74d0d858959da11f48d89ff6134";
 const CIPHERTEXT: &str = "0102020078ac004f0a951fd8f14337baa9e6f6c9ec58e28244640c0fae7393124aa1d19abb021234abcd12ab34cd56ef1234567890ab00000065306306092a864886f70d010706a0563054020100304f06092a864886f70d010701301e060960864801650304012e3011040cff333f9fda91d09ca6db37da02011080223f71d0ad06a7d727e9baffb1b0d6e1cea4f80052646d56f4e7280d35fa1b46b3eba6";
+const CIPHERTEXT_OF_6AB203B: &str = "0101021234abcd12ab34cd56ef1234567890abac004f0a951fd8f14337baa9e6f6c9ec58e28244640c0fae7393124aa1d19abbff333f9fda91d09ca6db37da20b7b707875d4c5da259340d80ceb0a42735633e026fdbaf84bc5ef63839decfc89cc7d0586f75";
 const TOKEN: &str = include_str!("golden/import_token_v1.hex");
 const WRAPPING_KEY: &str = include_str!("golden/wrapping_key_rsa_2048.hex");
 
@@ -170,4 +171,39 @@ fn an_import_token_is_written_and_read_as_ever() {
     );
     let wrapped = bytes(include_str!("golden/wrapped_oaep_sha_256.hex"));
     assert_eq!(*token.unwrap(&wrapped).unwrap(), [5; 32]);
+}
+
+#[test]
+fn a_ciphertext_of_6ab203b_decrypts_unless_it_was_altered() {
+    let hot = vault("eu-west-3").open(&key(), &id(), &sealed(AT_REST));
+    let (hot, old) = (hot.unwrap(), bytes(CIPHERTEXT_OF_6AB203B));
+    let header = parse(&old).unwrap();
+    assert_eq!((header.key_id, header.material_id), (key(), id()));
+    assert_eq!(*decrypt(&hot, &old, &context()).unwrap(), b"message");
+    assert!(decrypt(&hot, &old, &BTreeMap::new()).is_none());
+    for at in 0..old.len() {
+        let mut altered = old.clone();
+        altered[at] ^= 1;
+        assert!(decrypt(&hot, &altered, &context()).is_none(), "byte {at}");
+    }
+}
+
+#[test]
+fn an_old_data_key_may_begin_like_a_current_ciphertext() {
+    let mut old = bytes(CIPHERTEXT_OF_6AB203B);
+    old[..5].copy_from_slice(&bytes(CIPHERTEXT)[..5]);
+    let key_id = parse(&old).unwrap().key_id.to_string();
+    assert_eq!(key_id, "mrk-0078abcd12ab34cd56ef1234567890ab");
+}
+
+#[test]
+fn a_damaged_current_ciphertext_is_not_read_as_an_old_one() {
+    let whole = bytes(CIPHERTEXT);
+    // The IDs of the material and of the key can have any value.
+    for at in (0..5).chain(54..whole.len()) {
+        let mut altered = whole.clone();
+        altered[at] ^= 1;
+        assert!(parse(&altered).is_none_or(|it| it.key_id == key()), "{at}");
+        assert_eq!(parse(&whole[..at]), None, "cut at {at}");
+    }
 }

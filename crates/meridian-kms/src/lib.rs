@@ -41,7 +41,7 @@ mod request;
 mod time;
 
 pub use access::administration::may_administer;
-pub use arn::{AccountId, KeyId, KeyRef, KmsArn, RegionName};
+pub use arn::{AccountId, AliasRef, KeyId, KeyRef, KmsArn, RegionName};
 pub use audit::service_event::{ServiceEvent, ServiceEventKind, service_events};
 pub use audit::trace::event_id;
 pub use encoding::{FORMAT, FormatError};

@@ -17,6 +17,7 @@ mod history;
 mod key_set_state;
 pub mod key_stores;
 mod last_usage;
+mod migration;
 mod older_view;
 mod peer;
 mod records;

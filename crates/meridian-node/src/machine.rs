@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use meridian_kms::{CommitResult, Entry, Region};
+use meridian_compat::log_entry;
+use meridian_kms::{CommitResult, Region};
 use meridian_raft::{Machine, Record, State};
 use tokio::sync::watch;
 
@@ -55,13 +56,15 @@ impl Machine for RegionMachine {
         let apply = |(index, bytes): (u64, Bytes)| {
             // Without this committed entry the node would disagree with the others, so it has to
             // stop.
-            let entry = Entry::decode(&bytes)
-                .unwrap_or_else(|error| panic!("log entry {index} cannot be read: {error}"));
+            let apply_to = |region: &mut Region| {
+                log_entry::apply(region, &bytes)
+                    .unwrap_or_else(|error| panic!("log entry {index} cannot be read: {error}"))
+            };
             if self.recorder.is_none() && self.audit.is_none() {
-                return self.region.apply(&entry);
+                return apply_to(&mut self.region);
             }
             let before = self.region.clone();
-            let outcome = self.region.apply(&entry);
+            let outcome = apply_to(&mut self.region);
             let step = (&before, &self.region);
             if let Some((recorder, place)) = &self.recorder {
                 recorder.applied(*place, index, &bytes, step, &outcome);

@@ -155,6 +155,16 @@ impl RaftNetworkV2<Types> for Peer {
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        // openraft 0.10.0-alpha.37 reads the commit index after it has checked that it still leads
+        // (its issue 2245). With a later leader's commit, the follower would apply our stale entries.
+        let leader = request.vote.leader_id;
+        if request
+            .leader_commit
+            .is_some_and(|it| it.leader_id > leader)
+        {
+            let deposed = io::Error::other("a later leader has committed entries");
+            return Err(RPCError::Unreachable(Unreachable::new(&deposed)));
+        }
         let append = Append::from(&request);
         let appended: Appended = self
             .call(
@@ -229,5 +239,49 @@ impl RaftNetworkV2<Types> for Peer {
             )
             .await?;
         Ok(Ok(()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use futures::future::BoxFuture;
+
+    use super::*;
+    use crate::record::tests::{data, id};
+
+    struct AcceptsAll;
+
+    impl Transport for AcceptsAll {
+        fn call(
+            &self,
+            _: NodeId,
+            _: u32,
+            _: Bytes,
+            _: Duration,
+        ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
+            Box::pin(async { Ok(encode_versioned(&Appended::All).into()) })
+        }
+    }
+
+    #[tokio::test]
+    async fn entries_are_not_sent_with_the_commit_of_a_later_leader() {
+        let mut peers = Peers {
+            node_id: 1,
+            transport: Arc::new(AcceptsAll),
+            append_timeout: Duration::from_secs(60),
+            uploads: Arc::default(),
+        };
+        let mut peer = peers.new_client(2, &()).await;
+        for (commit, is_sent) in [(id(1, 1, 8), true), (id(3, 2, 13), false)] {
+            let request = AppendEntriesRequest {
+                vote: Vote::new_committed(1, 1),
+                prev_log_id: Some(id(1, 1, 8)),
+                entries: vec![data(9, "overwritten by the later leader")],
+                leader_commit: Some(commit),
+            };
+            let option = RPCOption::new(Duration::from_secs(60));
+            assert_eq!(peer.append_entries(request, option).await.is_ok(), is_sent);
+        }
     }
 }

@@ -35,23 +35,31 @@ impl Snapshot {
 
     /// Its bytes; takes long if the state is large.
     pub(crate) fn spell(&self) -> Vec<u8> {
-        let head = encode(&Covers::from(&self.meta));
-        let mut spelt = vec![0; PREFIX_BYTES];
-        spelt.extend_from_slice(&head);
-        self.state.changed_records(None, &mut |key, value| {
-            for part in [key, value.unwrap_or_default()] {
-                spelt.extend_from_slice(&length(part.len()));
-                spelt.extend_from_slice(&part);
-            }
-        });
-        let body_bytes = (spelt.len() - PREFIX_BYTES - head.len()) as u64;
-        spelt[0] = VERSION;
-        spelt[1..5].copy_from_slice(&length(head.len()));
-        spelt[5..13].copy_from_slice(&body_bytes.to_be_bytes());
-        let checksum = checksum_of(&spelt);
-        spelt[13..PREFIX_BYTES].copy_from_slice(&checksum.to_be_bytes());
-        spelt
+        encode_snapshot(&self.meta, |add| self.state.changed_records(None, add))
     }
+}
+
+/// The bytes of a snapshot whose records `records` hands over.
+pub(crate) fn encode_snapshot(
+    meta: &SnapshotMeta,
+    records: impl FnOnce(&mut dyn FnMut(Vec<u8>, Option<Vec<u8>>)),
+) -> Vec<u8> {
+    let head = encode(&Covers::from(meta));
+    let mut spelt = vec![0; PREFIX_BYTES];
+    spelt.extend_from_slice(&head);
+    records(&mut |key, value| {
+        for part in [key, value.unwrap_or_default()] {
+            spelt.extend_from_slice(&length(part.len()));
+            spelt.extend_from_slice(&part);
+        }
+    });
+    let body_bytes = (spelt.len() - PREFIX_BYTES - head.len()) as u64;
+    spelt[0] = VERSION;
+    spelt[1..5].copy_from_slice(&length(head.len()));
+    spelt[5..13].copy_from_slice(&body_bytes.to_be_bytes());
+    let checksum = checksum_of(&spelt);
+    spelt[13..PREFIX_BYTES].copy_from_slice(&checksum.to_be_bytes());
+    spelt
 }
 
 /// Of a whole snapshot but for the checksum itself.

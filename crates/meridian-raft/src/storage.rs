@@ -22,7 +22,7 @@ use crate::writer::Writer;
 use crate::{GroupConfig, Memory};
 
 /// The log's folder within a node's directory.
-const LOG: &str = "log";
+pub(crate) const LOG: &str = "log";
 
 pub(crate) struct Storage {
     pub(crate) stored: Stored,

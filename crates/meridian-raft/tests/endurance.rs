@@ -16,6 +16,9 @@ use meridian_raft::{Compaction, StateStore};
 
 const CLIENTS: u64 = 4;
 
+/// For each client: enough for every node to compact its log several times.
+const WRITES_MIN: u64 = 100;
+
 /// A harness remembers every entry: it is replaced before they are too many.
 const ROUND: Duration = Duration::from_secs(10);
 
@@ -49,20 +52,27 @@ async fn serve(states: &StateStore, region: u64, until: Instant) -> u64 {
     let clients = (0..CLIENTS).map(|client| write(&cluster, client, until));
     let written: Vec<u64> = futures::future::join_all(clients).await;
     let last = cluster.propose("the last").await;
+    assert!(
+        last > written.iter().sum(),
+        "an answered write is not in the log"
+    );
     cluster.all_agree_at(last).await;
     cluster.stop_all().await;
     written.iter().sum()
 }
 
-/// Writes until the time has come. Each entry has to be answered within the harness's patience.
+/// Writes until the time has come, and at least `WRITES_MIN` times. Some write has to succeed within
+/// the harness's patience after the last one that did.
 async fn write(cluster: &Cluster, client: u64, until: Instant) -> u64 {
-    let mut written = 0;
-    while Instant::now() < until {
+    let (mut written, mut last_success) = (0, Instant::now());
+    while Instant::now() < until || written < WRITES_MIN {
         let leader = &cluster.nodes[&cluster.leader().await];
         let proposed = leader.propose(format!("{client}: {written}").into());
         // A busy machine may cause an election, and then the answer is an error.
-        let answer = tokio::time::timeout(PATIENCE, proposed).await.unwrap();
-        written += u64::from(answer.is_ok());
+        match tokio::time::timeout(PATIENCE, proposed).await.unwrap() {
+            Ok(_) => (written, last_success) = (written + 1, Instant::now()),
+            Err(error) => assert!(last_success.elapsed() < PATIENCE, "{error}"),
+        }
     }
     written
 }

@@ -52,7 +52,7 @@ pub use nth_call::NthCall;
 pub use numbers::Numbers;
 pub use outcome::ScenarioResult;
 pub use performance::Performance;
-pub use reading::{Mistake, read};
+pub use reading::{Mistake, read, read_with};
 pub use record::{Ending, StepRecord};
 pub use scenario::Scenario;
 pub use span::Span;

@@ -50,8 +50,17 @@ impl Mistake {
 /// Every mistake that can be told without guessing, in the order of the file:
 /// first those of its shape, and if there are none those of its meaning.
 pub fn read(text: &str) -> Result<Scenario, Vec<Mistake>> {
-    let (value, places) =
+    read_with(text, |_| {})
+}
+
+/// Reads a scenario, and lets `rewrite` change the parsed document before it is checked.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_with(text: &str, rewrite: fn(&mut Value)) -> Result<Scenario, Vec<Mistake>> {
+    let (mut value, places) =
         places::read(text).map_err(|(place, what)| vec![Mistake::at(place, what)])?;
+    rewrite(&mut value);
     if let Some(version) = value.get("version").and_then(Value::as_u64)
         && version != u64::from(VERSION)
     {

@@ -184,6 +184,7 @@ fn effect(dice: &mut Dice, name: &str) -> Effect {
                 Distribution::Pareto,
             ]))
             .into(),
+            ..Delay::default()
         }),
         "lose" => Effect::Lose(()),
         "repeat" => Effect::Repeat(()),
@@ -220,11 +221,11 @@ fn effect(dice: &mut Dice, name: &str) -> Effect {
         }
         "slow_replicas" => Effect::SlowReplicas(Delay {
             by_ms: *dice.pick(&[200, 2_000, 20_000]),
-            distribution: Distribution::Constant.into(),
+            ..Delay::default()
         }),
         "slow_rotations" => Effect::SlowRotations(Delay {
             by_ms: *dice.pick(&[200, 2_000, 20_000]),
-            distribution: Distribution::Constant.into(),
+            ..Delay::default()
         }),
         "hold_material" => Effect::HoldMaterial(()),
         "expire_material" => Effect::ExpireMaterial(()),

@@ -23,6 +23,10 @@ const CERTIFICATE_DAYS: u32 = 820;
 /// How a key begins behind its certificate.
 const KEY: &str = "-----BEGIN PRIVATE KEY-----";
 
+/// What precedes the seed of an Ed25519 key in PKCS#8 (RFC 8410).
+const ED25519_PKCS8_PREFIX: &[u8] =
+    b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
+
 pub struct Authority {
     certificate: String,
     issuer: Issuer<'static, KeyPair>,
@@ -35,6 +39,17 @@ impl Authority {
     /// The library for cryptography fails.
     pub fn create() -> Result<Authority, CertificateError> {
         let key = KeyPair::generate()?;
+        let certificate = description().self_signed(&key)?.pem();
+        Ok(Authority::new(certificate, key))
+    }
+
+    /// The same authority for everybody who has this secret.
+    ///
+    /// # Errors
+    /// The library for cryptography fails.
+    pub fn from_seed(seed: &[u8; 32]) -> Result<Authority, CertificateError> {
+        let pkcs8 = Zeroizing::new([ED25519_PKCS8_PREFIX, seed].concat());
+        let key = KeyPair::try_from(&pkcs8[..])?;
         let certificate = description().self_signed(&key)?.pem();
         Ok(Authority::new(certificate, key))
     }

@@ -9,6 +9,7 @@
 
 mod authority;
 mod nodes;
+mod release;
 mod server;
 
 pub use authority::Authority;

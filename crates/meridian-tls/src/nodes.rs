@@ -17,6 +17,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 use zeroize::Zeroizing;
 
 use crate::CertificateError;
+use crate::release::{self, RELEASE};
 
 /// A name that every node's certificate has beside that of the node.
 pub(crate) const ANY_NODE: &str = "node.meridian";
@@ -24,7 +25,7 @@ pub(crate) const ANY_NODE: &str = "node.meridian";
 /// See the module. It reads its file again when that has changed, so that a certificate can be
 /// renewed under a running node.
 pub struct NodeTls {
-    file: PathBuf,
+    file: Option<PathBuf>,
     read: Mutex<Arc<Files>>,
 }
 
@@ -32,6 +33,7 @@ pub struct NodeTls {
 struct Files {
     written: Option<SystemTime>,
     name: String,
+    release: &'static str,
     server: Arc<ServerConfig>,
     client: Arc<ClientConfig>,
 }
@@ -45,7 +47,18 @@ impl NodeTls {
     pub fn read(file: &Path) -> Result<NodeTls, CertificateError> {
         Ok(NodeTls {
             read: Mutex::new(Arc::new(Files::read(file)?)),
-            file: file.to_owned(),
+            file: Some(file.to_owned()),
+        })
+    }
+
+    /// The same from the text of such a file.
+    ///
+    /// # Errors
+    /// The text is something else.
+    pub fn from_pem(pem: &Zeroizing<String>) -> Result<NodeTls, CertificateError> {
+        Ok(NodeTls {
+            read: Mutex::new(Arc::new(Files::parse(pem.as_bytes(), RELEASE)?)),
+            file: None,
         })
     }
 
@@ -57,13 +70,16 @@ impl NodeTls {
     /// Agrees with a node that calls, and says which one it is.
     ///
     /// # Errors
-    /// It is no node of this cluster.
+    /// It is no node of this cluster, or runs another release.
     pub async fn accept<S>(&self, stream: S) -> io::Result<(server::TlsStream<S>, String)>
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let acceptor = TlsAcceptor::from(self.current().server.clone());
-        let stream = acceptor.accept(stream).await?;
+        let files = self.current();
+        let accepted = TlsAcceptor::from(files.server.clone()).accept(stream).await;
+        let mut stream = accepted.map_err(release::explain)?;
+        let protocol = stream.get_ref().1.alpn_protocol().map(<[u8]>::to_vec);
+        release::check(&mut stream, protocol, files.release).await?;
         let name = peer_name(stream.get_ref().1)?;
         Ok((stream, name))
     }
@@ -71,22 +87,27 @@ impl NodeTls {
     /// Agrees with a node that was called, and says which one it is.
     ///
     /// # Errors
-    /// It is no node of this cluster.
+    /// It is no node of this cluster, or runs another release.
     pub async fn connect<S>(&self, stream: S) -> io::Result<(client::TlsStream<S>, String)>
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let connector = TlsConnector::from(self.current().client.clone());
+        let files = self.current();
+        let connector = TlsConnector::from(files.client.clone());
         let any_node = ServerName::try_from(ANY_NODE).expect("it is a host name");
-        let stream = connector.connect(any_node, stream).await?;
+        let connected = connector.connect(any_node, stream).await;
+        let mut stream = connected.map_err(release::explain)?;
+        let protocol = stream.get_ref().1.alpn_protocol().map(<[u8]>::to_vec);
+        release::check(&mut stream, protocol, files.release).await?;
         let name = peer_name(stream.get_ref().1)?;
         Ok((stream, name))
     }
 
     fn current(&self) -> Arc<Files> {
         let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
-        if written(&self.file) != read.written
-            && let Ok(new) = Files::read(&self.file)
+        if let Some(file) = &self.file
+            && written(file) != read.written
+            && let Ok(new) = Files::read(file)
         {
             *read = Arc::new(new);
         }
@@ -96,11 +117,16 @@ impl NodeTls {
 
 impl Files {
     fn read(file: &Path) -> Result<Files, CertificateError> {
-        let unusable = |what: &str| CertificateError::Unusable(format!("there is no {what} in it"));
         let written = written(file);
         let pem = std::fs::read(file).map(Zeroizing::new);
         let pem = pem.map_err(|error| CertificateError::Unusable(error.to_string()))?;
-        let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
+        let files = Files::parse(&pem, RELEASE)?;
+        Ok(Files { written, ..files })
+    }
+
+    fn parse(pem: &[u8], release: &'static str) -> Result<Files, CertificateError> {
+        let unusable = |what: &str| CertificateError::Unusable(format!("there is no {what} in it"));
+        let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
         let mut certificates = certificates.map_err(|_| unusable("PEM certificate"))?;
         if certificates.len() < 2 {
             return Err(unusable("certificate of a node with that of its authority"));
@@ -111,24 +137,27 @@ impl Files {
         }
         let trusted = Arc::new(trusted);
         let name = node_name(&certificates[0]).ok_or_else(|| unusable("name of a node"))?;
-        let key = PrivateKeyDer::from_pem_slice(&pem).map_err(|_| unusable("PEM private key"))?;
+        let key = PrivateKeyDer::from_pem_slice(pem).map_err(|_| unusable("PEM private key"))?;
 
         let provider = Arc::new(aws_lc_rs::default_provider());
         let callers =
             WebPkiClientVerifier::builder_with_provider(trusted.clone(), provider.clone());
         let callers = callers.build();
         let callers = callers.map_err(|error| CertificateError::Unusable(error.to_string()))?;
-        let server = ServerConfig::builder_with_provider(provider.clone())
+        let mut server = ServerConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&TLS13])?
             .with_client_cert_verifier(callers)
             .with_single_cert(certificates.clone(), key.clone_key())?;
-        let client = ClientConfig::builder_with_provider(provider)
+        let mut client = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])?
             .with_root_certificates(trusted)
             .with_client_auth_cert(certificates, key)?;
+        server.alpn_protocols = release::protocols(release);
+        client.alpn_protocols = release::protocols(release);
         Ok(Files {
-            written,
+            written: None,
             name,
+            release,
             server: Arc::new(server),
             client: Arc::new(client),
         })
@@ -196,6 +225,60 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn authorities_from_one_seed_trust_each_others_nodes() {
+        let node = |seed: u8, name: &str| {
+            let authority = Authority::from_seed(&[seed; 32]).unwrap();
+            NodeTls::from_pem(&authority.issue_for_node(name).unwrap()).unwrap()
+        };
+        let caller = node(1, "node-1.us-east-1");
+        for met in meet(&caller, &node(1, "node-2.us-east-1")).await {
+            met.unwrap();
+        }
+        for met in meet(&caller, &node(2, "node-2.us-east-1")).await {
+            met.unwrap_err();
+        }
+    }
+
+    #[tokio::test]
+    async fn nodes_of_different_releases_refuse_each_other_by_name() {
+        let authority = Authority::create().unwrap();
+        let pem = authority.issue_for_node("node-1.us-east-1").unwrap();
+        let ours = NodeTls::from_pem(&pem).unwrap();
+        let node = |files| NodeTls {
+            file: None,
+            read: Mutex::new(Arc::new(files)),
+        };
+        let says = |met: &io::Result<String>, release: &str| {
+            let error = met.as_ref().unwrap_err().to_string();
+            assert!(
+                error.contains(&format!("it is release {release}")),
+                "{error}"
+            );
+        };
+
+        let later = node(Files::parse(pem.as_bytes(), "9.0.0").unwrap());
+        let [caller, called] = meet(&ours, &later).await;
+        says(&caller, "9.0.0");
+        says(&called, RELEASE);
+
+        let mut without_alpn = Files::parse(pem.as_bytes(), "").unwrap();
+        Arc::make_mut(&mut without_alpn.server)
+            .alpn_protocols
+            .clear();
+        Arc::make_mut(&mut without_alpn.client)
+            .alpn_protocols
+            .clear();
+        let earlier = node(without_alpn);
+        says(&meet(&earlier, &ours).await[1], "909de28");
+        says(&meet(&ours, &earlier).await[0], "909de28");
+
+        let plain = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+        let plain = || tokio::io::join(&plain[..], tokio::io::sink());
+        says(&ours.accept(plain()).await.map(|it| it.1), "6ab203b");
+        says(&ours.connect(plain()).await.map(|it| it.1), "6ab203b");
+    }
+
+    #[tokio::test]
     async fn a_renewed_certificate_counts_for_the_next_connection() {
         let directory = tempfile::tempdir().unwrap();
         let [old, new] = [(); 2].map(|()| Authority::create().unwrap());
@@ -205,8 +288,9 @@ mod tests {
         let renewed = new.issue_for_node("node-1.us-east-1").unwrap();
         // The new file may be as old as the first, as far as the file system can tell.
         let later = SystemTime::now() + std::time::Duration::from_secs(1);
-        std::fs::write(&caller.file, renewed.as_bytes()).unwrap();
-        let file = std::fs::File::options().write(true).open(&caller.file);
+        let path = caller.file.as_ref().unwrap();
+        std::fs::write(path, renewed.as_bytes()).unwrap();
+        let file = std::fs::File::options().write(true).open(path);
         file.unwrap().set_modified(later).unwrap();
         meet(&caller, &called).await[0].as_ref().unwrap();
     }

@@ -89,6 +89,8 @@ impl Console {
     /// The answer for programs.
     pub fn document(self, document: &Value) {
         if self.is_json() {
+            let mut document = document.clone();
+            meridian_compat::output::add_to_verdict(&mut document);
             print(&format!("{document:#}"));
         }
     }

@@ -58,7 +58,9 @@ fn main() -> ExitCode {
 }
 
 async fn run() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = Cli::parse_from(meridian_compat::command::upgrade(
+        std::env::args_os().collect(),
+    ));
     let format = cli.command.output();
     let done = match logging() {
         Ok(()) => commands::run(cli.command).await,

@@ -16,9 +16,11 @@ use crate::console::Console;
 pub fn write(console: Console, directory: &Path, run: &Run<'_>) -> anyhow::Result<()> {
     let name = directory.display();
     std::fs::create_dir_all(directory).with_context(|| format!("making {name}"))?;
+    let mut json = meridian_report::json(run);
+    meridian_compat::output::add_to_report(&mut json);
     for (file, text) in [
         ("report.html", meridian_report::html(run)),
-        ("report.json", format!("{:#}\n", meridian_report::json(run))),
+        ("report.json", format!("{json:#}\n")),
         ("junit.xml", meridian_report::junit(run)),
     ] {
         let path = directory.join(file);

@@ -70,7 +70,7 @@ async fn delay_links(channel: Channel, delay_ms: u64) -> anyhow::Result<()> {
         };
         let delay = Delay {
             by_ms: delay_ms,
-            distribution: 0,
+            ..Delay::default()
         };
         let fault = Some(Fault {
             at: Some(fault::At::Link(link)),

@@ -20,22 +20,25 @@ pub struct Cluster {
     pub password: SealedSecret,
 }
 
-// fidelity: assumed, there are no CloudHSM clusters: every cluster ID that the seed lists is an
+// fidelity: assumed, there are no CloudHSM clusters: the IDs that the seed lists exist, and if it
+// lists none, all that do not begin with `cluster-missing`. Each is an
 // active cluster that shares its backups with all others, but for IDs that begin with
 // `cluster-inactive` (CloudHsmClusterNotActiveException), `cluster-broken`
 // (CloudHsmClusterInvalidConfigurationException) and `cluster-stranger`
 // (CloudHsmClusterNotRelatedException on update). Any PEM certificate is its trust
 // anchor. A password of kmsuser that begins with `wrong` fails to connect with
 // INVALID_CREDENTIALS.
+const MISSING: &str = "cluster-missing";
 const INACTIVE: &str = "cluster-inactive";
 const BROKEN: &str = "cluster-broken";
 const STRANGER: &str = "cluster-stranger";
 const WRONG_PASSWORD: &[u8] = b"wrong";
 
 impl Cluster {
-    /// Is the cluster one of those that the seed lists?
+    /// Does the cluster exist, given those that the seed lists?
     pub(crate) fn check_listed(&self, listed: &BTreeSet<String>) -> Result<(), KmsError> {
-        match listed.contains(&self.id) {
+        let any_exists = listed.is_empty() && !self.id.starts_with(MISSING);
+        match any_exists || listed.contains(&self.id) {
             true => Ok(()),
             false => Err(KmsError::bare(ErrorCode::CloudHsmClusterNotFoundException)),
         }

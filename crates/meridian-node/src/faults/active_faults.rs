@@ -9,6 +9,7 @@ use meridian_chaos::{
     CallEffects, Condition, FactSummary, Fault, Faults, IncomingCall, LinkEffects, Odds, Queue,
     Staleness,
 };
+use meridian_compat::fault::old_label;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
@@ -30,12 +31,24 @@ struct EffectCounts {
     turns: BTreeMap<String, u64>,
     /// How often each kind has had an effect.
     struck: BTreeMap<&'static str, u64>,
+    /// The same by the labels that an earlier release had.
+    struck_by_old_label: BTreeMap<String, u64>,
     /// How often each fault has had an effect, by its ID, since the last call of `take_strikes`.
     strikes: BTreeMap<String, u64>,
     /// The messages that wait for bandwidth.
     queue: Queue,
     /// What chance decides follows from its seed, if there is one.
     chance: Option<StdRng>,
+}
+
+impl EffectCounts {
+    fn count(&mut self, fault: &Fault) {
+        *self.struck.entry(fault.kind().name).or_default() += 1;
+        let is_periodic = fault.when.period_ms.is_some();
+        if let Some(label) = old_label(fault.kind(), &fault.effect, is_periodic) {
+            *self.struck_by_old_label.entry(label).or_default() += 1;
+        }
+    }
 }
 
 /// Chance of a live cluster.
@@ -61,7 +74,7 @@ impl Odds for LiveOdds<'_> {
     }
 
     fn struck(&mut self, fault: &Fault) {
-        *self.0.struck.entry(fault.kind().name).or_default() += 1;
+        self.0.count(fault);
         *self.0.strikes.entry(fault.id.clone()).or_default() += 1;
     }
 }
@@ -203,7 +216,7 @@ impl ActiveFaults {
     /// Counts the effect of a fault that is over at once.
     pub fn happened(&self, fault: &Fault) {
         let mut tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
-        *tally.struck.entry(fault.kind().name).or_default() += 1;
+        tally.count(fault);
     }
 
     /// Replaces the set.
@@ -240,6 +253,19 @@ impl ActiveFaults {
     pub fn struck(&self) -> BTreeMap<&'static str, u64> {
         let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
         tally.struck.clone()
+    }
+
+    /// The same for `fired` and the metrics: a kind that was renamed is there under both labels.
+    pub fn fired(&self) -> BTreeMap<String, u64> {
+        let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fired = tally.struck_by_old_label.clone();
+        fired.extend(
+            tally
+                .struck
+                .iter()
+                .map(|(&kind, &times)| (kind.into(), times)),
+        );
+        fired
     }
 
     /// How often a fault has had an effect in this process since the last call.
@@ -440,7 +466,7 @@ mod tests {
         }
         let faults = active(Effect::Delay(Delay {
             by_ms: 6000,
-            distribution: 0,
+            ..Delay::default()
         }));
         assert_eq!(send(&faults, &arrived).await, Err(MessageFailure::OnTheWay));
         assert_eq!(arrived.load(Ordering::SeqCst), 2);

@@ -14,8 +14,9 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, post, put};
 use axum::{Json, Router};
-use meridian_proto::proto_json::{from_json, to_json};
-use meridian_proto::v1::{Fault, ListFaultsResponse};
+use meridian_compat::{fault, output};
+use meridian_proto::proto_json::to_json;
+use meridian_proto::v1::ListFaultsResponse;
 use serde_json::{Value, json};
 
 use crate::faults::chaos_service::ChaosService;
@@ -65,7 +66,7 @@ impl From<tonic::Status> for Refused {
 }
 
 async fn add(State(chaos): State<ChaosService>, body: String) -> PageResult {
-    let fault: Fault = from_json("Fault", &body)
+    let fault = fault::from_json(&body)
         .map_err(|why| Refused::bad_request(format!("not a fault: {why}")))?;
     Ok(Json(json!({"id": chaos.add(fault).await?})))
 }
@@ -81,15 +82,13 @@ async fn set_profile(State(chaos): State<ChaosService>, Path(name): Path<String>
 }
 
 async fn verdict(State(chaos): State<ChaosService>) -> PageResult {
-    Ok(Json(to_json("Verdict", &chaos.verdict(None).await?)))
+    let mut verdict = to_json("Verdict", &chaos.verdict(None).await?);
+    output::add_to_verdict(&mut verdict);
+    Ok(Json(verdict))
 }
 
 fn listed(list: &ListFaultsResponse) -> Json<Value> {
-    let faults: Vec<Value> = list
-        .faults
-        .iter()
-        .map(|fault| to_json("Fault", fault))
-        .collect();
+    let faults: Vec<Value> = list.faults.iter().map(fault::to_json).collect();
     Json(json!({"faults": faults, "fired": list.fired}))
 }
 

@@ -4,12 +4,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::{BoxStream, FuturesUnordered};
 use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile};
 use meridian_kms::{RegionName, Timestamp};
 use meridian_proto::v1::chaos_server::Chaos;
-use meridian_proto::{node, v1};
+use meridian_proto::{Encoded, node, v1};
+use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 use crate::clock::machine_now_ms;
@@ -185,12 +187,9 @@ impl ChaosService {
     /// The faults that have not ended.
     pub fn list(&self) -> v1::ListFaultsResponse {
         let (now, faults) = (machine_now_ms(), self.faults.current());
-        let fired = self.faults.struck().into_iter();
         v1::ListFaultsResponse {
             faults: faults.to_proto(now),
-            fired: fired
-                .map(|(kind, times)| (kind.to_owned(), times))
-                .collect(),
+            fired: self.faults.fired(),
         }
     }
 
@@ -208,6 +207,25 @@ impl ChaosService {
         let verdict = crate::recorder::verdict::judge(recorder, &self.faults, patience).await;
         let verdict = verdict.map_err(|error| Status::internal(format!("{error:#}")))?;
         Ok(verdict.to_proto())
+    }
+
+    /// Serves the gRPC method AddFault for clients of every release. The generated server would
+    /// decode the request by the current schema only.
+    pub async fn serve_add_fault(
+        self,
+        request: axum::extract::Request,
+    ) -> axum::response::Response {
+        let add = tower::service_fn(move |request: Request<Bytes>| {
+            let chaos = self.clone();
+            async move {
+                let fault = meridian_compat::fault::from_add_request(request.get_ref());
+                let id = chaos.add(fault.map_err(Status::invalid_argument)?).await?;
+                let response = v1::AddFaultResponse { id }.encode_to_vec();
+                Ok(Response::new(Bytes::from(response)))
+            }
+        });
+        let response = tonic::server::Grpc::new(Encoded).unary(add, request).await;
+        response.map(axum::body::Body::new)
     }
 
     fn leaders(&self) -> Leaders<'_> {

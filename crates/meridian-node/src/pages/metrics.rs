@@ -103,9 +103,9 @@ impl Collector for FaultsCollector {
         let prototype = ConstCounter::new(0u64);
         let kind = prototype.metric_type();
         let mut metric = encoder.encode_descriptor("faults_fired", help, None, kind)?;
-        for (kind, times) in self.0.struck() {
+        for (kind, times) in self.0.fired() {
             let counter = ConstCounter::new(times);
-            counter.encode(metric.encode_family(&[("kind", kind)])?)?;
+            counter.encode(metric.encode_family(&[("kind", kind.as_str())])?)?;
         }
         Ok(())
     }

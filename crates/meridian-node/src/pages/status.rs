@@ -46,6 +46,7 @@ struct RegionStatus {
 #[derive(Serialize)]
 struct NodeStatus {
     id: u64,
+    peer_address: String,
     reachable: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<String>,
@@ -153,6 +154,7 @@ impl StatusPages {
 fn node(place: &NodeAddress, answer: &Option<StatusResponse>) -> NodeStatus {
     NodeStatus {
         id: place.id,
+        peer_address: place.peer_address.clone(),
         reachable: answer.is_some(),
         address: answer.as_ref().map(|answer| answer.listen_address.clone()),
         term: answer.as_ref().map(|answer| answer.term),

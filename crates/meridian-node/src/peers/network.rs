@@ -171,6 +171,10 @@ impl Network {
         let introduced = tokio::time::timeout(INTRODUCED_WITHIN, introduced).await;
         match introduced.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
             Ok(arrival) => Some(arrival),
+            Err(error) if error.kind() == io::ErrorKind::Unsupported => {
+                tracing::warn!("refused a caller: {error}");
+                None
+            }
             // One that has given up waiting is no stranger.
             Err(error) if error.kind() != io::ErrorKind::InvalidData => None,
             Err(error) => {
@@ -204,7 +208,8 @@ impl Network {
                     let address = address.text();
                     let why = format!("no connection to {node} at {address}: {error}");
                     let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
-                    if error.kind() == io::ErrorKind::Other && *told != why {
+                    let kinds = [io::ErrorKind::Other, io::ErrorKind::Unsupported];
+                    if kinds.contains(&error.kind()) && *told != why {
                         // Others pass, but this one needs somebody to mend a configuration.
                         tracing::error!("{why}");
                         told.clone_from(&why);

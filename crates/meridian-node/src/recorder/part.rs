@@ -223,7 +223,7 @@ impl Lines {
         let Some(text) = self.text()? else {
             return Ok(None);
         };
-        let line = serde_json::from_str(&text);
+        let line = serde_json::from_str(&meridian_compat::history::upgrade_line(&text));
         let line = line.with_context(|| format!("line {} of {}", self.number, self.path.display()));
         line.map(Some)
     }

@@ -93,8 +93,10 @@ pub struct NodeConfig {
     /// File with the region's root key, the same for all of its nodes.
     pub root_key_file: PathBuf,
     /// PEM file that makes this node one of the cluster: its certificate, its private key, and the
-    /// certificate of the nodes' authority. It may be replaced while the node runs.
-    pub node_certificate_file: PathBuf,
+    /// certificate of the nodes' authority. It may be replaced while the node runs. Default: the
+    /// node issues its own certificate, under an authority derived from the cluster's secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_certificate_file: Option<PathBuf>,
     /// Whether this node replaces one that lost its disk, in a region that exists. With an empty
     /// directory it does not found the region, and votes only after it has copied the others' data.
     /// Default: no.

@@ -101,7 +101,9 @@ pub fn regions_in(data_dir: &Path) -> std::io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in entries {
         let entry = entry?;
-        if entry.path().join(NODES_FILE).exists() {
+        // A region whose note was deleted still has its data.
+        let has = |name| entry.path().join(name).exists();
+        if has(NODES_FILE) || has("node-1/raft") {
             names.push(entry.file_name().to_string_lossy().into_owned());
         }
     }
@@ -123,18 +125,20 @@ fn noted<const N: usize>(
         }
         text => text.with_context(|| format!("reading {}", path.display()))?,
     };
+    let written = text.split(' ').next().unwrap_or_default();
+    let family = format.trim_end_matches(|it: char| it.is_ascii_digit());
+    anyhow::ensure!(
+        written == format || !written.starts_with(family),
+        "{} has the format {written}, and this release reads {format}: use the release that wrote it",
+        path.display()
+    );
     let note = text.rsplit_once(' ').map(|(note, _)| note);
     let note = note.filter(|note| checked(note) == text);
     let rest = note.and_then(|note| note.strip_prefix(format));
     let found = rest.unwrap_or_default().split_whitespace();
     let found: Vec<String> = found.map(str::to_owned).collect();
     let found = found.try_into();
-    found.map_err(|_| {
-        anyhow::anyhow!(
-            "{} is damaged, or another version has written it",
-            path.display()
-        )
-    })
+    found.map_err(|_| anyhow::anyhow!("{} is damaged", path.display()))
 }
 
 /// A note with a checksum: a damaged one would blame the region or its keys.
@@ -184,13 +188,10 @@ mod tests {
         );
         assert!(refused(&us, vault(9, 2)).starts_with("the root key of us-east-1 is not"));
         assert!(refused(&us, vault(1, 9)).starts_with("the cluster's secret is not"));
-        for other in [golden.replace("f8", "f9"), golden.replace("v1", "v2")] {
-            std::fs::write(data_dir.join("owner"), other).unwrap();
-            assert!(
-                refused(&us, vault(1, 2))
-                    .ends_with("node-1/owner is damaged, or another version has written it")
-            );
-        }
+        std::fs::write(data_dir.join("owner"), golden.replace("f8", "f9")).unwrap();
+        assert!(refused(&us, vault(1, 2)).ends_with("node-1/owner is damaged"));
+        std::fs::write(data_dir.join("owner"), golden.replace("v1", "v3")).unwrap();
+        assert!(refused(&us, vault(1, 2)).contains("has the format meridian-owner-v3"));
     }
 
     #[test]

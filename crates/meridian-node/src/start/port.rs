@@ -47,10 +47,15 @@ impl Process {
         let mut pages_for_all = pages
             .for_monitoring()
             .merge(console::router(events.clone()));
+        let add_fault = {
+            let chaos = chaos.clone();
+            axum::routing::post(move |request| chaos.serve_add_fault(request))
+        };
         let routes = pages
             .for_clients()
             .merge(chaos_pages)
             .merge(events.router())
+            .route("/meridian.v1.Chaos/AddFault", add_fault)
             .route_service("/meridian.v1.Chaos/{*method}", ChaosServer::new(chaos))
             .route_service(
                 "/meridian.v1.AuditLog/{*method}",

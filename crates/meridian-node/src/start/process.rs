@@ -67,7 +67,7 @@ pub struct Process {
 /// Nobody has said that other machines may call, and nobody would ask them who they are.
 #[derive(Debug, thiserror::Error)]
 #[error("anybody who reaches {0} could use every key and inject faults")]
-pub struct OpenToAnybody(String);
+pub struct OpenToAnybody(pub String);
 
 /// What the configurations of its nodes do not say about a process.
 pub struct ProcessSettings {

@@ -127,6 +127,16 @@ pub fn read_node_tls(file: &Path, node: &NodeName) -> anyhow::Result<NodeTls> {
     Ok(tls)
 }
 
+/// Issues the certificate of a node that has no certificate file.
+///
+/// # Errors
+/// The library for cryptography fails.
+pub fn derive_node_tls(secret: &ClusterSecret, node: &NodeName) -> anyhow::Result<NodeTls> {
+    let authority = Authority::from_seed(&secret.node_authority_seed())?;
+    let certificate = authority.issue_for_node(&node.in_certificate())?;
+    Ok(NodeTls::from_pem(&certificate)?)
+}
+
 pub fn read_cluster_secret(file: &Path) -> anyhow::Result<ClusterSecret> {
     let bytes = read(file)?;
     ClusterSecret::from_bytes(&bytes).with_context(|| format!("{} is damaged", file.display()))

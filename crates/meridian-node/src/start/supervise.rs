@@ -1,7 +1,7 @@
 //! Starting the nodes of a process, and keeping them running: a Raft core that failed does not
 //! recover by itself, and a node that a fault has killed comes back when the fault ends.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ use crate::start::config::{NodeConfig, TlsFiles};
 use crate::start::node::{Listeners, RunningNode};
 use crate::start::port::{bind, serve};
 use crate::start::process::{Process, ProcessSettings};
-use crate::start::secrets::read_node_tls;
+use crate::start::secrets::{derive_node_tls, read_node_tls};
 
 /// Where a process keeps the states of its regions, in its data directory.
 pub const STATES: &str = "states";
@@ -58,12 +58,19 @@ impl RunningNodes {
     pub fn start_one(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<RunningNodes>> {
         Box::pin(async move {
             let clients = bind(&config.listen).await?;
-            let tls = read_node_tls(&config.node_certificate_file, &config.name())?;
             let root_key = (config.region.clone(), config.root_key_file.clone());
+            let secrets = ClusterSecrets::read(&config.cluster_secret_file, [root_key])?;
+            let tls = match &config.node_certificate_file {
+                Some(file) => read_node_tls(file, &config.name())?,
+                None => derive_node_tls(&secrets.cluster(), &config.name())?,
+            };
+            if let (Some(data_dir), region) = (config.data_dir.clone(), config.region.clone()) {
+                upgrade(move || meridian_compat::data::upgrade_node(&data_dir, &region)).await?;
+            }
             let settings = ProcessSettings {
                 regions: config.places(),
                 network: Arc::new(Network::Tcp(tls)),
-                secrets: ClusterSecrets::read(&config.cluster_secret_file, [root_key])?,
+                secrets,
                 states_dir: config.data_dir.as_ref().map(|it| it.join(STATES)),
                 record: None,
                 tls: config.tls.as_ref().map(TlsFiles::read).transpose()?,
@@ -147,6 +154,19 @@ impl RunningNodes {
             servers.shutdown().await;
         })
     }
+}
+
+/// Runs the conversion of a data directory, and says where the old data is if there was any.
+pub async fn upgrade(
+    convert: impl FnOnce() -> anyhow::Result<Option<PathBuf>> + Send + 'static,
+) -> anyhow::Result<()> {
+    if let Some(backup) = tokio::task::spawn_blocking(convert).await?? {
+        let backup = backup.display();
+        tracing::warn!(
+            "converted the data of an earlier release; the old data is kept in {backup}"
+        );
+    }
+    Ok(())
 }
 
 fn lock(tasks: &Mutex<JoinSet<()>>) -> MutexGuard<'_, JoinSet<()>> {
@@ -259,6 +279,7 @@ fn empty(data_dir: &Path) -> std::io::Result<()> {
         let entry = entry?;
         match entry.file_type()?.is_dir() {
             _ if entry.file_name() == STATES => {}
+            _ if meridian_compat::data::is_backup(&entry.file_name()) => {}
             true => std::fs::remove_dir_all(entry.path())?,
             false => std::fs::remove_file(entry.path())?,
         }

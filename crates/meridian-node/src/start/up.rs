@@ -34,7 +34,7 @@ use crate::start::places::{NodePlace, RegionPlace, bind_region};
 use crate::start::port::bind;
 use crate::start::process::{Process, ProcessSettings};
 use crate::start::secrets::{cluster_secret_file, root_key_file};
-use crate::start::supervise::{RunningNodes, STATES};
+use crate::start::supervise::{RunningNodes, STATES, upgrade};
 
 /// What to start.
 #[derive(Clone)]
@@ -91,6 +91,9 @@ impl RunningCluster {
     }
 
     async fn start_all(mut options: UpOptions) -> anyhow::Result<RunningCluster> {
+        if let Some(data_dir) = options.data_dir.clone() {
+            upgrade(move || meridian_compat::data::upgrade_cluster(&data_dir)).await?;
+        }
         options.check()?;
         let secrets = ClusterSecrets::open(options.data_dir.as_deref(), &options.regions)?;
         let front = bind(&options.listen.to_string()).await?;
@@ -339,7 +342,7 @@ impl UpOptions {
             data_dir: data_dir.map(|it| it.join(region.as_str()).join(name)),
             cluster_secret_file: cluster_secret_file(&secrets),
             root_key_file: root_key_file(&secrets, region),
-            node_certificate_file: PathBuf::new(),
+            node_certificate_file: None,
             joins: false,
             allow_chaos: true,
             audit_file: self.audit.records.clone(),

@@ -9,7 +9,8 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use meridian_chaos::words;
-use meridian_proto::proto_json::{from_json, to_json};
+use meridian_compat::fault::{from_json, to_json as document};
+use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::fault::Effect;
 use meridian_proto::v1::{
     AddFaultRequest, ClearFaultsRequest, Fault, ListFaultsRequest, ListFaultsResponse,
@@ -65,8 +66,9 @@ enum ChaosCommand {
 pub async fn run(args: ChaosArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     if let (ChaosCommand::Fault(command), true) = (&args.command, args.print) {
-        console.say(document(&command.0).to_string());
-        console.document(&document(&command.0));
+        let fault = to_json("Fault", &command.0);
+        console.say(fault.to_string());
+        console.document(&fault);
         return Ok(());
     }
     anyhow::ensure!(!args.print, "only a fault can be printed");
@@ -74,7 +76,7 @@ pub async fn run(args: ChaosArgs) -> anyhow::Result<()> {
     match args.command {
         ChaosCommand::Fault(command) => add(&cluster, console, command.0).await,
         ChaosCommand::Add { fault } => {
-            let fault = from_json("Fault", &fault);
+            let fault = from_json(&fault);
             let fault = fault.map_err(|why| anyhow::anyhow!("not a fault: {why}"))?;
             add(&cluster, console, fault).await
         }
@@ -156,8 +158,4 @@ fn end(fault: &Fault) -> String {
         Some(ms) => format!("in {}", span::show(Duration::from_secs(ms.div_ceil(1_000)))),
         None => "when healed".to_owned(),
     }
-}
-
-fn document(fault: &Fault) -> Value {
-    to_json("Fault", fault)
 }

@@ -101,5 +101,6 @@ fn faults(history: &History) -> BTreeMap<&str, u64> {
 fn read(file: &Path) -> anyhow::Result<History> {
     let name = file.display();
     let text = std::fs::read_to_string(file).with_context(|| format!("reading {name}"))?;
-    History::read(&text).with_context(|| format!("reading {name}"))
+    History::read(&meridian_compat::history::upgrade(&text))
+        .with_context(|| format!("reading {name}"))
 }

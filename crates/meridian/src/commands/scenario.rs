@@ -75,11 +75,16 @@ pub async fn run(args: &ScenarioArgs) -> anyhow::Result<()> {
 pub fn read(path: &Path) -> anyhow::Result<Scenario> {
     let name = path.display();
     let text = std::fs::read_to_string(path).with_context(|| format!("reading {name}"))?;
-    meridian_scenario::read(&text).map_err(|mistakes| {
+    parse(&text).map_err(|mistakes| {
         let lines: Vec<String> = mistakes.iter().map(|it| format!("{name}:{it}")).collect();
         advice(
             lines.join("\n"),
             "`meridian scenario schema` prints everything that a scenario may contain",
         )
     })
+}
+
+/// Parses a user's scenario, whichever release it was written for.
+fn parse(text: &str) -> Result<Scenario, Vec<meridian_scenario::Mistake>> {
+    meridian_scenario::read_with(text, meridian_compat::scenario::upgrade)
 }

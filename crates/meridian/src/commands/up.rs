@@ -274,9 +274,10 @@ async fn close_history(console: Console, cluster: &RunningCluster, file: &Path) 
 
 /// Says what to do about a cluster that does not start.
 fn advise(error: anyhow::Error, listen: SocketAddr, data_dir: Option<&Path>) -> anyhow::Error {
-    if let Some(open) = error.downcast_ref::<OpenToAnybody>() {
+    if error.is::<OpenToAnybody>() {
+        // The error names the port of a node, which the user has not chosen.
         return advice(
-            open.to_string(),
+            OpenToAnybody(listen.to_string()).to_string(),
             "add --public if that is meant, or a --seed with `authorization: enforced`",
         );
     }

@@ -26,7 +26,7 @@ pub fn run(args: &CheckArgs) -> anyhow::Result<()> {
     for path in &args.files {
         let name = path.display().to_string();
         let text = std::fs::read_to_string(path).with_context(|| format!("reading {name}"))?;
-        let mistakes = meridian_scenario::read(&text).err().unwrap_or_default();
+        let mistakes = super::parse(&text).err().unwrap_or_default();
         for mistake in &mistakes {
             console.say(format!("{name}:{mistake}"));
         }

@@ -1,0 +1,203 @@
+"""What programs depend on: commands and flags, routes and their JSON, metrics, and the names in
+the client packages. `freeze` records it for a release, and the tests collect it again."""
+
+from __future__ import annotations
+
+import ast
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from processes import EU, US, Cluster, Json, output
+
+# Objects whose keys are data, not members: what happened in one run.
+DATA_MAPS = {"calls", "checked", "faults", "fired", "looked", "timings", "under"}
+
+
+def shape(value: Any, path: str = "") -> set[str]:
+    """The path and the type of every value in a JSON document, except those that are null."""
+    if isinstance(value, dict):
+        members = {} if path.rpartition(".")[2] in DATA_MAPS else value
+        inner = (shape(it, f"{path}.{name}") for name, it in members.items())
+        return {f"{path}: object"}.union(*inner)
+    if isinstance(value, list):
+        return {f"{path}: array"}.union(*(shape(it, f"{path}[]") for it in value))
+    kinds = {bool: "boolean", int: "number", float: "number", str: "string"}
+    return set() if value is None else {f"{path}: {kinds[type(value)]}"}
+
+
+def commands(program: Path, *command: str) -> Iterator[tuple[str, list[str]]]:
+    """Each command with its flags: `--switch`, or `--flag=VALUE` once for each possible value."""
+    text = output(program, *command, "-h")
+    flags = []
+    for option in re.split(r"\n(?= +(?:-\w, )?--)", text)[1:]:
+        found = re.match(r" +(?:-\w, )?(--[\w-]+)( <|\[=)?", option)
+        assert found
+        listed = re.search(r"\[possible values: ([^]]*)]", " ".join(option.split()))
+        values = listed[1].split(", ") if listed else ["VALUE"]
+        flags += [f"{found[1]}={it}" for it in values] if found[2] else [found[1]]
+    yield " ".join(command), [it for it in flags if it not in ("--help", "--version")]
+    listing = re.search(r"^Commands:\n((?:  .*\n)+)", text, re.MULTILINE)
+    for name in re.findall(r"^  (\S+)", listing[1] if listing else "", re.MULTILINE):
+        if name != "help":
+            yield from commands(program, *command, name)
+
+
+def variables(program: Path) -> list[str]:
+    """The environment variables that the help names."""
+    texts = (output(program, command, "-h") for command in ("up", "node", "key"))
+    return sorted(set(re.findall(r"\[env: (\w+)", "".join(texts))))
+
+
+def session(cluster: Cluster, step: str) -> list[str]:
+    """Runs one step, a command or `METHOD /path`, and returns the shape of its JSON."""
+    first, *rest = step.split()
+    if first.isupper():
+        text = cluster.http(first, *rest)
+    elif first in ("judge", "replay", "simulate"):
+        text = output(cluster.program, first, *rest, "--output=json", cwd=cluster.directory)
+    elif first == "read":
+        text = (cluster.directory / rest[0]).read_text()
+    else:
+        text = cluster.command(first, *rest, "--output=json")
+    return sorted(shape(json.loads(text)))
+
+
+# In this order, on a new cluster that records its history. A release is frozen with those it has.
+SESSION = [
+    f"key create --origin external --material random --replicate-to {EU} --alias orders",
+    "key import alias/orders --random --all-regions",
+    "key rotate alias/orders",
+    "key show alias/orders",
+    "key list",
+    "clock show",
+    "clock advance 1h",
+    "status",
+    "GET /health",
+    "GET /regions",
+    "GET /replays",
+    f'POST /chaos/faults {{"link_cut":{{"link":{{"from":"{US}","to":"{EU}"}}}}}}',
+    f'POST /chaos/faults {{"link":{{"from":"{US}","to":"{EU}"}},"cut":{{}}}}',
+    "GET /chaos/faults",
+    "chaos list",
+    "chaos heal",
+    "PUT /chaos/profile/instant",
+    "DELETE /chaos/faults",
+    "POST /chaos/verdict",
+    "verdict",
+    "judge history.jsonl --report report",
+    "read report/report.json",
+    "simulate --seed 1 --operations 30",
+    "simulate --seeds 2 --operations 30",
+    "replay --list",
+    "replay flapping-reads --simulate",
+]
+
+
+def metrics(cluster: Cluster) -> list[str]:
+    """Each metric with the names of its labels, such as `meridian_raft_term{node,region}`."""
+    lines = re.findall(r"^(\w+)(\{.*\})? ", cluster.http("GET", "/metrics"), re.MULTILINE)
+    labels = ((name, sorted(re.findall(r'(\w+)="', text))) for name, text in lines)
+    return sorted({f"{name}{{{','.join(names)}}}" for name, names in labels})
+
+
+def python_names(source: str) -> Iterator[str]:
+    """Public functions, classes and methods, and each parameter with its position."""
+    for top in ast.parse(source).body:
+        is_class = isinstance(top, ast.ClassDef)
+        prefix = f"{top.name}." if is_class else ""
+        for node in top.body if is_class else [top]:
+            if isinstance(node, ast.FunctionDef) and not re.match(r"_[^_]", node.name):
+                yield f"{prefix}{node.name}"
+                for position, it in enumerate(node.args.args):
+                    yield f"{prefix}{node.name}({position}: {it.arg})"
+                yield from (f"{prefix}{node.name}({it.arg})" for it in node.args.kwonlyargs)
+        if is_class:
+            yield top.name
+
+
+def client_names(root: Path) -> Json:
+    """The public names of the client packages in a source tree."""
+
+    def texts(pattern: str) -> list[str]:
+        return [it.read_text() for it in sorted(root.glob(f"clients/{pattern}"))]
+
+    def found(pattern: str, files: str) -> list[str]:
+        return sorted({it for text in texts(files) for it in re.findall(pattern, text, re.M)})
+
+    python = texts("python/src/meridian_kms/*.py")
+    declared = r"^(?:export \w+ |  (?:readonly |static )?)(\w+)"
+    return {
+        "python": sorted({name for text in python for name in python_names(text)}),
+        "python exports": found(r'"(\w+)"[,\]]', "python/src/meridian_kms/__init__.py"),
+        "javascript": found(declared, "javascript/index.d.ts"),
+        "rust": found(r"^ *pub (?:fn|struct|enum|const|trait|type) (\w+)", "rust/src/*.rs"),
+    }
+
+
+# A command for every kind of fault, in the forms of all releases. KEY is an imported key.
+CHAOS_COMMANDS = f"""
+    cut {US} {EU} --one-way --for 10m
+    delay {US} {EU} 20ms
+    delay {US} {EU} 20ms --distribution log-normal
+    delay {US} {EU} 20ms --distribution pareto
+    lose {US} {EU} 0.2
+    duplicate {US} {EU} 0.5
+    reorder {US} {EU} 30ms
+    hold {US} {EU}
+    flap {US} {EU} 4s
+    bandwidth {US} {EU} 100000
+    isolate {EU}/2
+    crash {EU}/2
+    pause {EU}/3
+    replace {EU}/2
+    skew {EU}/3 -90s
+    freeze {EU}/3
+    slow-start {EU}/3 10ms
+    slow-disk {EU}/3 10ms
+    fill-disk {EU}/2
+    fail-flush {EU}/2
+    stale {EU} 2s --probability 0.5 --property key-state
+    stale {EU}/1 2s
+    refuse {EU} ThrottlingException --operation Encrypt --every 2 --account 111122223333
+    lose-answer {EU} --probability 0.25
+    slow {EU} 30ms --key KEY
+    reset {EU} --operation Sign
+    stretch prepare {EU} --key KEY
+    hold-material {EU} --key KEY
+    expire-tokens {EU} --older-than 1h
+    expire-material {US} KEY
+    cut {EU}
+    cut {US} {EU} --period 4s
+    delay {EU} 20ms --first 3
+    lose {US} {EU} --probability 0.2
+    lose {EU} --every 2
+    repeat {US} {EU}
+    pause {US} {EU}
+    skew-clock {EU}/3 -90s
+    stop-clock {EU}/3
+    stale {EU} 2s --part principals
+    stretch {EU} prepare --key KEY
+    slow-replicas {EU} 1s
+    slow-rotations {EU} 1s
+    expire-material {US} --key KEY
+"""
+
+
+def imported_key(cluster: Cluster) -> str:
+    flags = ("--origin=external", "--material=random", "--output=json")
+    found = re.search(r"[0-9a-f-]{36}", cluster.command("key", "create", *flags))
+    assert found
+    return found[0]
+
+
+def inject(cluster: Cluster, command: str) -> Json:
+    """Runs a `chaos` command, ends its fault, and returns the JSON that it printed."""
+    key = imported_key(cluster) if "KEY" in command else "KEY"
+    printed = cluster.command("chaos", *command.replace("KEY", key).split(), "--output=json")
+    cluster.http("DELETE", "/chaos/faults")
+    fault = json.loads(printed.replace(key, "KEY"))
+    del fault["id"]
+    return fault

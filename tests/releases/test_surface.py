@@ -1,0 +1,143 @@
+"""Programs that were written against any release keep working."""
+
+import json
+from pathlib import Path
+
+import grpc
+import pytest
+from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+
+import surface
+from frozen import PROGRAM, differences, each_release, recorded, unpack
+from processes import US, CallFailed, run, up
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with up(PROGRAM, tmp_path_factory.mktemp("surface"), "--ephemeral") as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def documented():
+    return {command: ["", *flags] for command, flags in surface.commands(PROGRAM)}
+
+
+def listed(cluster):
+    """The active faults without their IDs and durations, which are then ended."""
+    faults = json.loads(cluster.http("GET", "/chaos/faults"))["faults"]
+    cluster.http("DELETE", "/chaos/faults")
+    return [{k: v for k, v in it.items() if k not in ("id", "duration_ms")} for it in faults]
+
+
+def lasting_faults(release):
+    """Expired material is not a fault that stays active."""
+    faults = recorded(release, "faults").items()
+    return [fault for command, fault in faults if not command.startswith("expire-material")]
+
+
+def without_exceptions(fault):
+    """`stretch.phase` has another value in each schema, and keeps the current one."""
+    return json.loads(json.dumps(fault).replace('"PHASE_', '"'))
+
+
+@each_release
+def test_every_command_takes_its_flags(release, documented):
+    for command, flags in recorded(release, "commands").items():
+        # Old names are not in the help, so they are tried.
+        for flag in {"", *flags} - {*documented.get(command, [])}:
+            _, _, stderr = run(PROGRAM, *command.split(), *flag.split(), "--help")
+            is_placeholder = flag.endswith("=VALUE") and stderr.startswith("error: invalid value")
+            assert not stderr or is_placeholder, f"{command} {flag}: {stderr}"
+    assert set(recorded(release, "variables")) <= set(surface.variables(PROGRAM))
+
+
+@each_release
+def test_commands_and_routes_keep_their_json_and_metrics_their_names(release, tmp_path):
+    with up(PROGRAM, tmp_path, "--ephemeral", "--record=history.jsonl") as cluster:
+        lost = {
+            step: sorted(set(shape) - set(surface.session(cluster, step)))
+            for step, shape in recorded(release, "json").items()
+        }
+        lost["metrics"] = sorted(set(recorded(release, "metrics")) - set(surface.metrics(cluster)))
+    assert {step: paths for step, paths in lost.items() if paths} == {}
+
+
+@each_release
+def test_every_chaos_command_injects_the_fault_that_it_did(release, cluster):
+    faults = recorded(release, "faults")
+    assert len(faults) >= 27
+    for command, fault in faults.items():
+        assert not differences(without_exceptions(fault), surface.inject(cluster, command)), command
+
+
+@each_release
+def test_every_fault_is_taken_as_json_and_listed_as_it_was(release, cluster):
+    for fault in lasting_faults(release):
+        cluster.http("POST", "/chaos/faults", json.dumps(fault))
+        [shown] = listed(cluster)
+        fault.pop("duration_ms", None)
+        assert not differences(without_exceptions(fault), shown), fault
+        cluster.http("POST", "/chaos/faults", json.dumps(shown))
+        assert listed(cluster) == [shown]
+
+
+@each_release
+def test_a_generated_grpc_client_adds_every_fault(release, cluster, tmp_path):
+    files = descriptor_pb2.FileDescriptorSet.FromString(
+        (unpack(release, "files", tmp_path) / "descriptors.binpb").read_bytes()
+    )
+    pool = descriptor_pool.DescriptorPool()
+    for file in files.file:
+        pool.Add(file)
+    request, response = (
+        message_factory.GetMessageClass(pool.FindMessageTypeByName(f"meridian.v1.AddFault{it}"))
+        for it in ("Request", "Response")
+    )
+    with grpc.insecure_channel(f"127.0.0.1:{cluster.port}") as channel:
+        add = channel.unary_unary(
+            "/meridian.v1.Chaos/AddFault", request.SerializeToString, response.FromString
+        )
+        for fault in lasting_faults(release):
+            sent = json_format.ParseDict({"fault": fault}, request(), ignore_unknown_fields=True)
+            assert add(sent, timeout=30).id
+            fault.pop("duration_ms", None)
+            assert not differences([without_exceptions(fault)], listed(cluster)), fault
+
+
+def test_a_fault_that_fired_is_counted_under_both_labels(tmp_path):
+    with up(PROGRAM, tmp_path, "--ephemeral", f"--regions={US}") as cluster:
+        cluster.command("chaos", "refuse", US, "ThrottlingException")
+        with pytest.raises(CallFailed, match="ThrottlingException"):
+            cluster.kms(US, "ListKeys")
+        fired = json.loads(cluster.http("GET", "/chaos/faults"))["fired"]
+        assert fired == {"refuse": 1, "calls refuse": 1}
+        for label in fired:
+            line = f'meridian_faults_fired_total{{kind="{label}"}} 1\n'
+            assert line in cluster.http("GET", "/metrics")
+
+
+def test_without_a_seed_any_cloud_hsm_cluster_exists(cluster):
+    store = {
+        "TrustAnchorCertificate": "-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----",
+        "KeyStorePassword": "kmsuser-password",
+        "CustomKeyStoreName": "unlisted",
+    }
+    with pytest.raises(CallFailed, match="CloudHsmClusterNotFoundException"):
+        cluster.kms(US, "CreateCustomKeyStore", CloudHsmClusterId="cluster-missingaaaa", **store)
+    cluster.kms(US, "CreateCustomKeyStore", CloudHsmClusterId="cluster-aaaaaaaaaaa", **store)
+
+
+def test_a_public_address_is_refused_by_the_port_that_was_given(tmp_path):
+    code, _, stderr = run(PROGRAM, "up", "--ephemeral", "--listen=0.0.0.0:0", cwd=tmp_path)
+    assert code == 1
+    assert "anybody who reaches 0.0.0.0:0 " in stderr
+    assert "--public" in stderr
+
+
+@each_release
+def test_the_client_packages_keep_their_public_names(release):
+    current = surface.client_names(Path(__file__).parents[2])
+    assert all(current.values())
+    for language, names in recorded(release, "clients").items():
+        assert set(names) - set(current[language]) == set(), language

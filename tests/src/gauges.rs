@@ -61,11 +61,6 @@ impl Gauges {
     pub fn keys(&self) -> u64 {
         self.get("keys")
     }
-
-    /// Changes answered before every other region knew, since the node started.
-    pub fn answered_early(&self) -> u64 {
-        self.get("answered_early")
-    }
 }
 
 #[cfg(test)]

@@ -12,6 +12,13 @@ fn play(name: &str) -> Explored {
 }
 
 #[test]
+fn a_move_of_the_primary_keeps_every_promise_in_every_order() {
+    let explored = play(HAND_OVER);
+    assert!(explored.broken.is_none());
+    assert!(explored.states > 100);
+}
+
+#[test]
 fn every_promise_is_kept_in_every_order() {
     for story in stories() {
         let explored = play(&story.name);

@@ -4,16 +4,26 @@ use meridian_sim::{Batch, Plan, run};
 
 const SEEDS: std::ops::Range<u64> = 0..1_000;
 
-#[test]
-fn no_seed_breaks_a_promise_and_every_promise_is_looked_at() {
+fn run_all(seeds: std::ops::Range<u64>) -> Batch {
     let mut batch = Batch::default();
-    for seed in SEEDS {
+    for seed in seeds {
         let report = run(&Plan::new(seed));
         if let Some(violation) = &report.verdict.violation {
             panic!("{violation:?}\nreplay: meridian simulate --seed {seed}");
         }
         batch.add(&report);
     }
+    batch
+}
+
+#[test]
+fn the_first_hundred_seeds_break_no_promise() {
+    assert_eq!(run_all(0..100).runs, 100);
+}
+
+#[test]
+fn no_seed_breaks_a_promise_and_every_promise_is_looked_at() {
+    let batch = run_all(SEEDS);
     assert_eq!(batch.never_checked(), [""; 0], "in {} seeds", batch.runs);
     let idle = batch
         .coverage

@@ -268,9 +268,12 @@ mod tests {
         Arc::make_mut(&mut without_alpn.client)
             .alpn_protocols
             .clear();
-        let earlier = node(without_alpn);
-        says(&meet(&earlier, &ours).await[1], "909de28");
-        says(&meet(&ours, &earlier).await[0], "909de28");
+        let (near, far) = tokio::io::duplex(1 << 16);
+        let name = ServerName::try_from(ANY_NODE).unwrap();
+        let calling = TlsConnector::from(without_alpn.client.clone()).connect(name, near);
+        let (_kept_open, called) = tokio::join!(calling, ours.accept(far));
+        says(&called.map(|it| it.1), "909de28");
+        says(&meet(&ours, &node(without_alpn)).await[0], "909de28");
 
         let plain = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
         let plain = || tokio::io::join(&plain[..], tokio::io::sink());

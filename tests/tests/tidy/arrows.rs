@@ -27,6 +27,10 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     ("meridian-raft", &[]),
+    (
+        "meridian-compat",
+        &["meridian-kms", "meridian-proto", "meridian-raft"],
+    ),
     ("meridian-tls", &[]),
     ("meridian-serving", &["meridian-chaos", "meridian-kms"]),
     (
@@ -44,6 +48,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "meridian-api",
             "meridian-chaos",
+            "meridian-compat",
             "meridian-crypto",
             "meridian-iam",
             "meridian-judge",
@@ -93,6 +98,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "meridian",
         &[
             "meridian-chaos",
+            "meridian-compat",
             "meridian-crypto",
             "meridian-iam",
             "meridian-judge",
@@ -117,10 +123,10 @@ const DEV_ARROWS: &[(&str, &[&str])] = &[
 const OUTSIDE: [&str; 2] = ["meridian-bench", "meridian-tests"];
 
 /// Who alone may name a dependency in its manifest.
-const OWNED: [(&str, &str); 3] = [
-    ("openraft", "meridian-raft"),
-    ("openraft-rt-tokio", "meridian-raft"),
-    ("sled", "meridian-raft"),
+const OWNED: [(&str, &[&str]); 3] = [
+    ("openraft", &["meridian-raft"]),
+    ("openraft-rt-tokio", &["meridian-raft"]),
+    ("sled", &["meridian-raft", "meridian-compat"]),
 ];
 
 fn allowed(from: &str, to: &str, dev: bool) -> bool {
@@ -154,7 +160,7 @@ fn wrong_arrows(metadata: &Value) -> Vec<String> {
             let dev = dependency["kind"] == "dev";
             if OWNED
                 .iter()
-                .any(|(name, owner)| *name == to && owner != from)
+                .any(|(name, owners)| *name == to && !owners.contains(&from.as_str()))
             {
                 wrong.push(format!("{from} names {to}, which belongs to another crate"));
             }

@@ -5,7 +5,6 @@
 //! test in which it fails.
 
 mod arrows;
-mod dependencies;
 mod fidelity;
 mod formats;
 mod modules;

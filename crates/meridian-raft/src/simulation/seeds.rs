@@ -61,6 +61,11 @@ fn fail(seed: u64, violation: &str, report: &Report) -> ! {
 }
 
 #[test]
+fn seeds_that_have_found_a_bug_break_no_promise() {
+    assert!(run_all(FOUND)["acknowledged writes"] > 0);
+}
+
+#[test]
 fn no_order_of_faults_breaks_a_promise() {
     if let Some(seeds) = seeds_wanted() {
         run_all(seeds);

@@ -106,6 +106,7 @@ def is_healthy(address: str) -> bool:
         return False
 
 
+@pytest.mark.slow
 def test_the_console_of_a_cluster_that_forbids_faults(tmp_path: Path):
     with nodes(tmp_path, US, EU) as (endpoint, other):
         look("without_faults", MERIDIAN_ENDPOINT=endpoint, OTHER_PID=str(other.pid))

@@ -40,10 +40,9 @@ def harm(application):
     return application["keys_left"] + sum(risk["replicated"] for risk in application["at_risk"])
 
 
-# This sample must give up after 2 s, while its replica takes 3 s.
-CASES = [
-    pytest.param(it, marks=pytest.mark.serial) if it == "waits_too_briefly" else it for it in NAMES
-]
+# The quick run replays these. The first must give up after 2 s, while its replica takes 3 s.
+QUICK = {"waits_too_briefly": pytest.mark.serial, "caches_a_data_key": (), "creates_a_key_twice": ()}
+CASES = [pytest.param(it, marks=QUICK.get(it, pytest.mark.slow)) for it in NAMES]
 
 
 @pytest.mark.parametrize("name", CASES)

@@ -28,7 +28,9 @@ def test_a_wrong_port_is_named_and_does_no_harm(machines: Machines):
 def trusting_anybody() -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    context.set_alpn_protocols(["h2"])
+    # What a node of this release offers, so that only the certificate decides.
+    release = subprocess.check_output([binary(), "--version"], text=True).split()[1]
+    context.set_alpn_protocols([f"meridian/{release}"])
     return context
 
 

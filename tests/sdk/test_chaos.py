@@ -62,7 +62,8 @@ def faults(cluster: Cluster) -> list[dict]:
 def test_a_fault_is_posted_listed_and_deleted(chaos):
     fault = {"id": "f", **link(US, EU), "cut": {}}
     assert chaos.http("POST", "/chaos/faults", fault) == (200, b'{"id":"f"}')
-    assert faults(chaos) == [fault]
+    # With the member that release 6ab203b had.
+    assert faults(chaos) == [fault | {"link_cut": link(US, EU)}]
     assert chaos.http("DELETE", "/chaos/faults/f") == (200, b'{"removed":1}')
     assert chaos.http("DELETE", "/chaos/faults/f")[0] == 404
     assert json.loads(chaos.get("/chaos/faults")[1]) | {"fired": {}} == {

@@ -142,8 +142,11 @@ def test_a_conversion_that_is_killed_loses_nothing_and_keeps_the_old_data(tmp_pa
     assert not list(data.glob("upgrade.*"))
 
 
-def test_old_data_whose_notes_were_deleted_is_still_found(tmp_path):
+def test_old_data_is_found_without_its_notes_and_beside_a_damaged_copy(tmp_path):
     unpack("6ab203b", "up", tmp_path)
+    moved_aside = tmp_path / f"data/{EU}/node-1.damaged-1/log"
+    moved_aside.mkdir(parents=True)
+    (moved_aside / "db").write_text("damaged")
     for note in [*tmp_path.glob("data/*/nodes"), *tmp_path.glob("data/*/*/owner")]:
         note.unlink()
     expected = json.loads((tmp_path / "expected.json").read_text())

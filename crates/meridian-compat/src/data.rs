@@ -137,7 +137,12 @@ fn regions_in(directory: &Path) -> anyhow::Result<Vec<(RegionName, Vec<PathBuf>)
     for (name, path) in subdirectories(directory)? {
         let Ok(region) = name.parse() else { continue };
         let nodes = subdirectories(&path)?.into_iter();
-        let nodes = nodes.filter(|(name, path)| name.starts_with("node-") && has_data(path));
+        // Not `node-1.damaged-1`, which the old release has given up and moved aside.
+        let is_node = |name: &str| {
+            name.strip_prefix("node-")
+                .is_some_and(|id| id.parse::<u64>().is_ok())
+        };
+        let nodes = nodes.filter(|(name, path)| is_node(name) && has_data(path));
         let nodes: Vec<PathBuf> = nodes.map(|(_, path)| path).collect();
         if !nodes.is_empty() {
             regions.push((region, nodes));

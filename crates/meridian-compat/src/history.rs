@@ -20,7 +20,7 @@ pub fn upgrade(text: &str) -> String {
 
 /// Rewrites one line of a history or of a part. A line that is not JSON stays as it is.
 pub fn upgrade_line(line: &str) -> Cow<'_, str> {
-    let may_be_old = line.contains("\"on_demand_rotations\"") && !line.contains("\"spec\"")
+    let may_be_old = line.contains("\"on_demand_rotations\"") && !line.contains("\"spec\":")
         || line.contains("\"fault_began\"")
         || line.contains(REFUSED_BY_FAULT);
     let Some(Ok(mut json)) = may_be_old.then(|| serde_json::from_str::<Value>(line)) else {

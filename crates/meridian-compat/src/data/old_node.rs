@@ -37,7 +37,8 @@ impl OldNode {
 
     pub(super) fn lock(directory: &Path) -> anyhow::Result<OldNode> {
         let database = directory.join(LOG).join("db");
-        let lock = File::open(&database);
+        // NFS grants an exclusive lock only on a file that is open for writing.
+        let lock = File::options().write(true).open(&database);
         let lock = lock.with_context(|| format!("reading {}", database.display()))?;
         match lock.try_lock() {
             Ok(()) => Ok(OldNode {

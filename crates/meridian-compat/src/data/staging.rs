@@ -66,8 +66,9 @@ pub(super) fn convert(
         return Ok(None);
     }
     let convert = || {
+        // Another process may be converting. NFS cannot lock a directory, which is no reason to stop.
         let lock = File::open(root)?;
-        lock.lock()?;
+        let _ = lock.lock();
         let mut staging = Staging {
             directory: root.join(UNFINISHED),
             locked: Vec::new(),
@@ -114,8 +115,9 @@ fn switch(
                 rename(&root.join(name), &old.join(name))?;
             }
         }
-        if root.join(SECRETS).is_dir() && !old.join(SECRETS).is_symlink() {
-            symlink(Path::new("..").join(SECRETS), old.join(SECRETS))?;
+        if root.join(SECRETS).is_dir() {
+            // The link may exist already, or the file system may have none. The data is whole anyway.
+            let _ = symlink(Path::new("..").join(SECRETS), old.join(SECRETS));
         }
         let numbered = (2..).map(|number| format!("{BACKUP}-{number}"));
         let paths = [BACKUP.to_owned()].into_iter().chain(numbered);

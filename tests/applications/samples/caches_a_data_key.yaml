@@ -6,4 +6,5 @@ keys:
   - {name: records, origin: generated, region: us-east-1, multi_region: false, aliases: [alias/records]}
 timeline:
   - {before: DescribeKey, region: us-east-1, call: {rotate: {key: records}}}
-  - {before: DescribeKey, advance: 3s}
+  # Steps that wait for the same call run concurrently, so this one waits for the second.
+  - {before: "DescribeKey#2", advance: 3s}

@@ -2,7 +2,9 @@
 //! 1, as that of current ones does, so each line is recognized by its own members.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
+use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
 use crate::fault;
@@ -20,10 +22,7 @@ pub fn upgrade(text: &str) -> String {
 
 /// Rewrites one line of a history or of a part. A line that is not JSON stays as it is.
 pub fn upgrade_line(line: &str) -> Cow<'_, str> {
-    let may_be_old = line.contains("\"on_demand_rotations\"") && !line.contains("\"spec\":")
-        || line.contains("\"fault_began\"")
-        || line.contains(REFUSED_BY_FAULT);
-    let Some(Ok(mut json)) = may_be_old.then(|| serde_json::from_str::<Value>(line)) else {
+    let Some(Ok(mut json)) = may_be_old(line).then(|| serde_json::from_str::<Value>(line)) else {
         return line.into();
     };
     upgrade_event(&mut json);
@@ -34,6 +33,18 @@ pub fn upgrade_line(line: &str) -> Cow<'_, str> {
         events.iter_mut().for_each(upgrade_event);
     }
     format!("{json}{}", &line[line.trim_end().len()..]).into()
+}
+
+/// Runs for every line of every history. The release profile does not optimize this crate, and
+/// `str::contains` would be compiled here.
+fn may_be_old(line: &str) -> bool {
+    static MARKERS: LazyLock<[Finder<'static>; 4]> = LazyLock::new(|| {
+        let key = "\"on_demand_rotations\"";
+        [key, "\"spec\":", "\"fault_began\"", REFUSED_BY_FAULT].map(Finder::new)
+    });
+    let [key, spec, fault, refusal] = &*MARKERS;
+    let has = |marker: &Finder<'_>| marker.find(line.as_bytes()).is_some();
+    has(key) && !has(spec) || has(fault) || has(refusal)
 }
 
 fn upgrade_event(event: &mut Value) {

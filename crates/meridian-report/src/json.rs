@@ -1,6 +1,7 @@
 //! A run as one JSON document, for programs and for the page.
 
 use meridian_judge::history::HistoryEvent;
+use serde::Serialize;
 use serde_json::{Value, json as document};
 
 use crate::application::Clients;
@@ -9,6 +10,18 @@ use crate::unknown::unknown;
 
 /// A run as one JSON document.
 pub fn json(run: &Run<'_>) -> Value {
+    let mut document = summary(run);
+    document["events"] = events(run).map(|event| document!(event)).collect();
+    document
+}
+
+/// The member `events`. It is nearly all of a long report, so files get it one event at a time.
+pub(crate) fn events<'a>(run: &Run<'a>) -> impl Iterator<Item = impl Serialize + 'a> + 'a {
+    run.history.seen.iter().filter(|it| is_shown(it))
+}
+
+/// All members but `events`.
+pub(crate) fn summary(run: &Run<'_>) -> Value {
     let promise = |(name, times, outcome): (&str, u64, PromiseStatus)| {
         let verdict = match outcome {
             PromiseStatus::Kept => "kept",
@@ -34,7 +47,6 @@ pub fn json(run: &Run<'_>) -> Value {
         "promises": promises,
         "timings": run.verdict.timings,
         "violation": run.verdict.violation,
-        "events": run.history.seen.iter().filter(|it| is_shown(it)).collect::<Vec<_>>(),
         "unknown": unknown(run),
     })
 }

@@ -18,7 +18,9 @@ mod page;
 mod run;
 mod unknown;
 
-pub use application::{Application, AtRisk, Calls, Habit, OperationSummary, Refusal};
+pub use application::{
+    Application, ApplicationBuilder, AtRisk, Calls, FaultImpact, Habit, OperationSummary, Refusal,
+};
 pub use console::Console;
 pub use html::html;
 pub use json::json;

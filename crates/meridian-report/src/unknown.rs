@@ -1,6 +1,6 @@
 //! Lists the calls of unknown outcome, and those that were still running at the end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_judge::history::{HistoryEvent, Invoked};
 use serde::Serialize;
@@ -27,7 +27,7 @@ pub(crate) struct UnknownCall<'a> {
 pub(crate) fn unknown<'a>(run: &Run<'a>) -> Vec<UnknownCall<'a>> {
     let mut open: BTreeMap<u64, &Invoked> = BTreeMap::new();
     let mut found: Vec<UnknownCall<'a>> = Vec::new();
-    let mut applied = Vec::new();
+    let mut applied = BTreeSet::new();
     for seen in &run.history.seen {
         match seen {
             HistoryEvent::Invoke(invoked) => {
@@ -45,7 +45,9 @@ pub(crate) fn unknown<'a>(run: &Run<'a>) -> Vec<UnknownCall<'a>> {
             }
             HistoryEvent::Applied {
                 call, effect: true, ..
-            } => applied.push(*call),
+            } => {
+                applied.insert(*call);
+            }
             _ => {}
         }
     }

@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_crypto::MaterialId;
-use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
-use meridian_kms::{KeyRef, KeyState, Operation};
+use meridian_kms::{KeyRef, KeyState, Operation, RegionName};
 use serde::Serialize;
 
 pub(super) const MAKES_CIPHERTEXT: [Operation; 3] = [
@@ -15,7 +14,7 @@ pub(super) const MAKES_CIPHERTEXT: [Operation; 3] = [
 ];
 
 /// What would be lost with one region.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct AtRisk {
     pub region: String,
     /// Ciphertexts that no other region could open.
@@ -28,94 +27,97 @@ pub struct AtRisk {
     pub keys: BTreeSet<KeyRef>,
 }
 
-/// Reads it out of a history: for each region with which something would be lost.
-pub(super) fn at_risk(history: &History) -> Vec<AtRisk> {
-    let made = ciphertexts(history);
-    let held = held(history);
-    let all = made.values().sum();
-    let mut at_risk: BTreeMap<usize, AtRisk> = BTreeMap::new();
-    for ((key, material), count) in made {
-        let holds = |region: &usize| held[&(*region, key)].contains(&material);
-        let regions = (0..history.regions.len()).filter(|it| held.contains_key(&(*it, key)));
-        let regions: Vec<usize> = regions.collect();
-        let holders: Vec<usize> = regions.iter().copied().filter(holds).collect();
-        let [only] = holders.as_slice() else { continue };
-        let risk = at_risk.entry(*only).or_insert_with(|| AtRisk {
-            region: history.regions[*only].to_string(),
-            ciphertexts: 0,
-            replicated: 0,
-            of: all,
-            keys: BTreeSet::new(),
-        });
-        risk.ciphertexts += count;
-        if regions.len() > 1 {
-            risk.replicated += count;
-        }
-        risk.keys.insert(key);
-    }
-    at_risk.into_values().collect()
+/// Follows the ciphertexts that are made, and which regions hold their material.
+#[derive(Default)]
+pub(super) struct Holdings {
+    /// The keys of the running calls that make a ciphertext.
+    making: BTreeMap<u64, KeyRef>,
+    /// How many ciphertexts were made under which material since the last reset.
+    made: BTreeMap<(KeyRef, MaterialId), usize>,
+    /// Each key, by the regions that have it now.
+    keys: BTreeMap<KeyRef, BTreeMap<usize, Holding>>,
+    /// The totals of all calls of `settle`, by region. Name and `of` are filled in at the end.
+    at_risk: BTreeMap<usize, AtRisk>,
+    ciphertexts: usize,
+    keys_left: BTreeSet<KeyRef>,
 }
 
-/// How many ciphertexts were made under which material.
-fn ciphertexts(history: &History) -> BTreeMap<(KeyRef, MaterialId), usize> {
-    let mut calls = BTreeMap::new();
-    let mut made: BTreeMap<_, usize> = BTreeMap::new();
-    for seen in &history.seen {
-        match seen {
+/// One key in one region.
+struct Holding {
+    materials: Vec<MaterialId>,
+    awaits_deletion: bool,
+}
+
+impl Holdings {
+    pub(super) fn see(&mut self, event: &HistoryEvent) {
+        match event {
             HistoryEvent::Invoke(call) if MAKES_CIPHERTEXT.contains(&call.operation) => {
-                calls.insert(call.call, call.key);
+                self.making.extend(call.key.map(|key| (call.call, key)));
             }
             HistoryEvent::Ok(returned) => {
-                let key = calls.remove(&returned.call).flatten();
+                let key = self.making.remove(&returned.call);
                 if let Some(made_by) = key.zip(returned.material) {
-                    *made.entry(made_by).or_default() += 1;
+                    *self.made.entry(made_by).or_default() += 1;
                 }
             }
-            _ => {}
-        }
-    }
-    made
-}
-
-/// The materials of each key that a region holds at the end.
-fn held(history: &History) -> BTreeMap<(usize, KeyRef), BTreeSet<MaterialId>> {
-    let mut held = BTreeMap::new();
-    for seen in &history.seen {
-        match seen {
+            HistoryEvent::Fail { call, .. } | HistoryEvent::Unknown { call, .. } => {
+                self.making.remove(call);
+            }
             HistoryEvent::Saw { region, key, .. } => {
-                let materials = key.materials.iter().filter(|it| it.held);
-                held.insert((*region, key.key), materials.map(|it| it.id).collect());
+                let held = key.materials.iter().filter(|it| it.held);
+                let holding = Holding {
+                    materials: held.map(|it| it.id).collect(),
+                    awaits_deletion: matches!(
+                        key.state,
+                        KeyState::PendingDeletion | KeyState::PendingReplicaDeletion
+                    ),
+                };
+                let regions = self.keys.entry(key.key).or_default();
+                regions.insert(*region, holding);
             }
             HistoryEvent::Gone { region, key, .. } => {
-                held.remove(&(*region, *key));
+                self.keys.entry(*key).or_default().remove(region);
             }
             _ => {}
         }
     }
-    held
-}
 
-/// How many keys some region has at the end that do not wait for their deletion.
-pub(super) fn keys_left(history: &History) -> usize {
-    let mut left: BTreeMap<KeyRef, BTreeSet<usize>> = BTreeMap::new();
-    for seen in &history.seen {
-        match seen {
-            HistoryEvent::Saw { region, key, .. } => {
-                let regions = left.entry(key.key).or_default();
-                match key.state {
-                    KeyState::PendingDeletion | KeyState::PendingReplicaDeletion => {
-                        regions.remove(region);
-                    }
-                    _ => {
-                        regions.insert(*region);
-                    }
-                }
+    /// Adds the state at a reset or at the end to the totals, and forgets it.
+    fn settle(&mut self) {
+        let keys = std::mem::take(&mut self.keys);
+        for ((key, material), count) in std::mem::take(&mut self.made) {
+            self.ciphertexts += count;
+            let Some(regions) = keys.get(&key) else {
+                continue;
+            };
+            let mut holders = regions
+                .iter()
+                .filter(|(_, it)| it.materials.contains(&material));
+            let (Some((only, _)), None) = (holders.next(), holders.next()) else {
+                continue;
+            };
+            let risk = self.at_risk.entry(*only).or_default();
+            risk.ciphertexts += count;
+            if regions.len() > 1 {
+                risk.replicated += count;
             }
-            HistoryEvent::Gone { region, key, .. } => {
-                left.entry(*key).or_default().remove(region);
+            risk.keys.insert(key);
+        }
+        for (key, regions) in keys {
+            if regions.values().any(|it| !it.awaits_deletion) {
+                self.keys_left.insert(key);
             }
-            _ => {}
         }
     }
-    left.values().filter(|regions| !regions.is_empty()).count()
+
+    /// What would be lost with each region, and how many keys do not wait for their deletion.
+    pub(super) fn finish(mut self, regions: &[RegionName]) -> (Vec<AtRisk>, usize) {
+        self.settle();
+        let at_risk = self.at_risk.into_iter().map(|(region, risk)| AtRisk {
+            region: regions[region].to_string(),
+            of: self.ciphertexts,
+            ..risk
+        });
+        (at_risk.collect(), self.keys_left.len())
+    }
 }

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use meridian_judge::History;
+use meridian_kms::RegionName;
 use serde::Serialize;
 
-use crate::application::requests::{End, Request};
+use crate::application::requests::{End, Requests};
 
 /// Parts of the time, at most.
 const BUCKETS_MAX: i64 = 120;
@@ -48,8 +48,8 @@ pub struct Bucket {
 }
 
 /// Counts the calls of an application.
-pub(super) fn calls(history: &History, requests: &[Request<'_>]) -> Calls {
-    let attempts = || requests.iter().flat_map(|it| &it.attempts);
+pub(super) fn calls(regions: &[RegionName], requests: &Requests) -> Calls {
+    let attempts = || requests.iter().flat_map(|it| it.attempts());
     let Some(first_ms) = attempts().map(|it| it.began_ms).min() else {
         return Calls::default();
     };
@@ -58,10 +58,10 @@ pub(super) fn calls(history: &History, requests: &[Request<'_>]) -> Calls {
     let bucket_ms = bucket_ms(to_ms - first_ms);
     let start = |at_ms: i64| at_ms - at_ms.rem_euclid(bucket_ms);
     let mut lanes: BTreeMap<_, BTreeMap<i64, Bucket>> = BTreeMap::new();
-    for request in requests {
-        let lane = (request.first.region, request.first.operation.name());
+    for request in requests.iter() {
+        let lane = (request.target.region, request.target.operation.name());
         let buckets = lanes.entry(lane).or_default();
-        for attempt in &request.attempts {
+        for attempt in request.attempts() {
             let at_ms = start(attempt.began_ms);
             let bucket = buckets.entry(at_ms).or_default();
             bucket.at_ms = at_ms;
@@ -78,7 +78,7 @@ pub(super) fn calls(history: &History, requests: &[Request<'_>]) -> Calls {
     let lanes = lanes
         .into_iter()
         .map(|((region, operation), buckets)| Lane {
-            region: history.regions[region].to_string(),
+            region: regions[region].to_string(),
             operation,
             buckets: buckets.into_values().collect(),
         });

@@ -1,176 +1,158 @@
 //! Why a call was refused, in words that name what the application could have waited for.
 
-use meridian_judge::History;
-use meridian_judge::history::{FaultSite, HistoryEvent, Invoked};
-use meridian_judge::key_snapshot::KeySnapshot;
-use meridian_kms::{KeyRef, KeyState, MaterialState, Operation};
+use meridian_kms::{KeyState, Operation, RegionName};
 
-use crate::application::requests::{Attempt, End};
+use crate::application::Refusal;
+use crate::application::faults::{FaultLog, RegionFaults};
+use crate::application::key_timelines::{KeyTimeline, KeyTimelines};
+use crate::application::requests::{Attempt, End, Request, Requests, Target};
 use crate::run::duration;
 
-/// Why this attempt at the call failed.
-pub(super) fn cause(history: &History, call: &Invoked, attempt: &Attempt) -> String {
-    let region = history.regions[call.region].as_str();
-    let (code, by_fault) = match &attempt.end {
-        End::Refused { code, by_fault } => (code.as_str(), *by_fault),
-        End::Answered | End::Unknown => ("", false),
-    };
-    let about_key = call.key.and_then(|key| match code {
-        "NotFoundException" => Some(missing(history, call.region, &key, attempt)),
-        // AWS answers like this to a ciphertext whose key is not there.
-        "AccessDeniedException" if !was_there(history, call.region, &key, attempt) => {
-            Some(missing(history, call.region, &key, attempt))
-        }
-        "KMSInvalidStateException" | "DisabledException" => unusable(history, call, &key, attempt),
-        _ => None,
-    });
-    if let Some(cause) = about_key {
-        return cause;
-    }
-    let fault = active_fault(history, call.region, attempt);
-    match (code, fault) {
-        ("", Some(fault)) if ["calls lose", "calls reset"].contains(&fault.as_str()) => {
-            format!("{region} did what was asked, and a fault lost the answer")
-        }
-        (_, Some(fault)) if by_fault || code.is_empty() => format!("a fault was active: {fault}"),
-        ("NoLeader" | "Unreachable" | "ServiceUnavailable", Some(fault)) => {
-            format!("{region} could not answer while a fault was active: {fault}")
-        }
-        ("NoLeader" | "Unreachable" | "ServiceUnavailable", None) => {
-            format!("{region} had no leader")
-        }
-        ("NotFoundException", None) => format!("{region} has no key with this name"),
-        ("", None) => "the client stopped waiting, or the region could not say".into(),
-        ("KMSInternalException", _) => {
-            "another region, or a key store, could not be reached".into()
-        }
-        (_, _) => format!("{region} refused the request by the rules of KMS"),
-    }
+/// The indexes in which causes are looked up.
+pub(super) struct Causes<'a> {
+    regions: &'a [RegionName],
+    requests: &'a Requests,
+    keys: &'a KeyTimelines,
+    /// For each region.
+    pub(super) faults: Vec<RegionFaults<'a>>,
 }
 
-fn was_there(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) -> bool {
-    sightings(history, key).any(|(at, seen)| at == region && seen.at_ms < attempt.began_ms)
-}
-
-/// The called region did not know the key.
-fn missing(history: &History, region: usize, key: &KeyRef, attempt: &Attempt) -> String {
-    let name = &history.regions[region];
-    let mut sightings = sightings(history, key).filter(|(at, _)| *at == region);
-    let first = sightings.next().map(|(_, seen)| seen.at_ms);
-    match first {
-        Some(first_ms) if first_ms >= attempt.began_ms => {
-            let later = duration(first_ms - attempt.began_ms);
-            format!("the key became visible in {name} {later} later")
+impl<'a> Causes<'a> {
+    pub(super) fn new(
+        regions: &'a [RegionName],
+        requests: &'a Requests,
+        keys: &'a KeyTimelines,
+        faults: &'a FaultLog,
+    ) -> Causes<'a> {
+        Causes {
+            regions,
+            requests,
+            keys,
+            faults: (0..regions.len()).map(|it| faults.in_region(it)).collect(),
         }
-        Some(_) => format!("{name} had the key, and answered from an older view"),
-        None => match self::sightings(history, key).next() {
-            Some((home, _)) => {
-                format!(
-                    "{name} has no replica of this key; {} has it",
-                    history.regions[home]
-                )
+    }
+
+    /// Nothing if every call of the request was answered.
+    pub(super) fn refusal(&self, request: Request<'_>) -> Option<Refusal> {
+        let mut failures = request.attempts().filter(|it| it.end != End::Answered);
+        let failed = failures.next()?;
+        let began_ms = request.first.began_ms;
+        let code = self.client_code(failed);
+        let then = failures.next_back().map(|it| self.client_code(it));
+        Some(Refusal {
+            at_ms: began_ms,
+            region: self.regions[request.target.region].to_string(),
+            operation: request.target.operation.name(),
+            key: request.subject.key,
+            code: code.to_owned(),
+            then: then.filter(|then| *then != code).map(str::to_owned),
+            cause: self.cause(request, failed),
+            attempts: 1 + request.retries.len(),
+            answered_after_ms: request.answered_ms().map(|at_ms| at_ms - began_ms),
+        })
+    }
+
+    /// As the client saw it. A history says more exactly why a region could not serve a call.
+    fn client_code(&self, attempt: &Attempt) -> &str {
+        match self.requests.code(attempt.end) {
+            Some("NoLeader" | "Unreachable") => "ServiceUnavailable",
+            Some(code) => code,
+            None => "no answer",
+        }
+    }
+
+    /// Why this attempt at the request failed.
+    fn cause(&self, request: Request<'_>, attempt: &Attempt) -> String {
+        let code = self.requests.code(attempt.end).unwrap_or_default();
+        if let Some(cause) = self.cause_in_key(request, attempt, code) {
+            return cause;
+        }
+        let region = self.regions[request.target.region].as_str();
+        let by_fault = matches!(attempt.end, End::Refused { by_fault: true, .. });
+        let faults = &self.faults[request.target.region];
+        match (code, faults.kind_during(attempt.began_ms, attempt.ended_ms)) {
+            ("", Some("calls lose" | "calls reset")) => {
+                format!("{region} did what was asked, and a fault lost the answer")
             }
-            None => "no region has had such a key".into(),
-        },
+            (_, Some(fault)) if by_fault || code.is_empty() => {
+                format!("a fault was active: {fault}")
+            }
+            ("NoLeader" | "Unreachable" | "ServiceUnavailable", Some(fault)) => {
+                format!("{region} could not answer while a fault was active: {fault}")
+            }
+            ("NoLeader" | "Unreachable" | "ServiceUnavailable", None) => {
+                format!("{region} had no leader")
+            }
+            ("NotFoundException", None) => format!("{region} has no key with this name"),
+            ("", None) => "the client stopped waiting, or the region could not say".into(),
+            ("KMSInternalException", _) => {
+                "another region, or a key store, could not be reached".into()
+            }
+            (_, _) => format!("{region} refused the request by the rules of KMS"),
+        }
+    }
+
+    fn cause_in_key(&self, request: Request<'_>, attempt: &Attempt, code: &str) -> Option<String> {
+        let Target { region, operation } = request.target;
+        let timelines = self.keys.of(request.subject.epoch, request.subject.key?);
+        let here = timelines.iter().find(|it| it.region == region);
+        let was_there = here.is_some_and(|it| it.first_ms < attempt.began_ms);
+        let name = &self.regions[region];
+        match code {
+            "NotFoundException" if was_there => Some(format!(
+                "{name} had the key, and answered from an older view"
+            )),
+            // AWS answers AccessDeniedException to a ciphertext whose key is not there.
+            "NotFoundException" | "AccessDeniedException" if !was_there => {
+                Some(match (here, timelines.first()) {
+                    (Some(here), _) => {
+                        let later = duration(here.first_ms - attempt.began_ms);
+                        format!("the key became visible in {name} {later} later")
+                    }
+                    (None, Some(home)) => {
+                        let home = &self.regions[home.region];
+                        format!("{name} has no replica of this key; {home} has it")
+                    }
+                    (None, None) => "no region has had such a key".into(),
+                })
+            }
+            "KMSInvalidStateException" | "DisabledException" => {
+                unusable(name, operation, here?, attempt)
+            }
+            _ => None,
+        }
     }
 }
 
 /// The key was there, and could not be used as it was.
-fn unusable(history: &History, call: &Invoked, key: &KeyRef, attempt: &Attempt) -> Option<String> {
-    let region = call.region;
-    let name = &history.regions[region];
-    let here = || sightings(history, key).filter(|(at, _)| *at == region);
-    let then = here().take_while(|(_, seen)| seen.at_ms <= attempt.ended_ms);
-    let then = then.last()?.1;
-    let usable = here()
-        .find(|(_, seen)| seen.at_ms > attempt.ended_ms && seen.key.state == KeyState::Enabled);
-    let until = match usable {
-        Some((_, seen)) => {
-            let later = duration(seen.at_ms - attempt.began_ms);
+fn unusable(
+    name: &RegionName,
+    operation: Operation,
+    key: &KeyTimeline,
+    attempt: &Attempt,
+) -> Option<String> {
+    let then = key.at(attempt.ended_ms)?;
+    let until = match key.enabled_after(attempt.ended_ms) {
+        Some(at_ms) => {
+            let later = duration(at_ms - attempt.began_ms);
             format!("; it could be used {later} later")
         }
         None => "; it could not be used until the end".into(),
     };
-    let state = match then.key.state {
-        KeyState::Enabled if call.operation == Operation::RotateKeyOnDemand && waits(then.key) => {
+    let state = match then.state {
+        KeyState::Enabled
+            if operation == Operation::RotateKeyOnDemand && then.waits_for_replicas =>
+        {
             return Some("the new material had not been imported for replicas".into());
         }
         // A write is decided on the newest state.
-        KeyState::Enabled if call.operation.is_write() => return None,
+        KeyState::Enabled if operation.is_write() => return None,
         KeyState::Enabled => return Some(format!("{name} answered from an older view of the key")),
-        KeyState::PendingImport => match missing_material(then.key) {
-            Some(material) => format!("material {material} was not in {name}"),
+        KeyState::PendingImport => match then.missing {
+            Some(material) => format!("material {:.8} was not in {name}", material.to_string()),
             None => format!("the key in {name} had no material yet"),
         },
         state => format!("the key was {} in {name}", state.name()),
     };
     Some(state + &until)
-}
-
-fn waits(key: &KeySnapshot) -> bool {
-    let mut states = key.materials.iter().map(|it| it.state);
-    states.any(|it| it == MaterialState::PendingMultiRegionImportAndRotation)
-}
-
-/// The material for want of which a key cannot be used.
-fn missing_material(key: &KeySnapshot) -> Option<String> {
-    let mut materials = key.materials.iter();
-    let is_needed = |state| matches!(state, MaterialState::Current | MaterialState::NonCurrent);
-    let missing = materials.find(|it| !it.held && is_needed(it.state))?;
-    let id = missing.id.to_string();
-    Some(id.chars().take(8).collect())
-}
-
-/// A key as a region had it at some time.
-struct Seeing<'a> {
-    at_ms: i64,
-    key: &'a KeySnapshot,
-}
-
-fn sightings<'a>(
-    history: &'a History,
-    key: &'a KeyRef,
-) -> impl Iterator<Item = (usize, Seeing<'a>)> {
-    history.seen.iter().filter_map(move |seen| match seen {
-        HistoryEvent::Saw {
-            at_ms,
-            region,
-            key: sighting,
-        } if sighting.key == *key => {
-            let (at_ms, key) = (*at_ms, sighting.as_ref());
-            Some((*region, Seeing { at_ms, key }))
-        }
-        _ => None,
-    })
-}
-
-/// The last fault to begin, of those that touch the region while the call runs.
-fn active_fault(history: &History, region: usize, attempt: &Attempt) -> Option<String> {
-    let mut active: Vec<(&str, String)> = Vec::new();
-    for seen in &history.seen {
-        match seen {
-            HistoryEvent::FaultBegan {
-                at_ms,
-                id,
-                kind,
-                site,
-                ..
-            } if *at_ms <= attempt.ended_ms && touches(*site, region) => {
-                active.push((id, kind.clone()));
-            }
-            HistoryEvent::FaultEnded { at_ms, id, .. } if *at_ms < attempt.began_ms => {
-                active.retain(|(other, _)| other != id);
-            }
-            _ => {}
-        }
-    }
-    active.pop().map(|(_, kind)| kind)
-}
-
-pub(super) fn touches(site: FaultSite, region: usize) -> bool {
-    match site {
-        FaultSite::Everywhere => true,
-        FaultSite::Region(at) | FaultSite::Around(at) => at == region,
-        FaultSite::Link(from, to) => from == region || to == region,
-    }
 }

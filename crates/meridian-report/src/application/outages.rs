@@ -1,66 +1,89 @@
-//! The times in which nothing that the application asked for was answered.
+//! The requests for each operation in each region, and the times in which none was answered.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use meridian_judge::History;
-use meridian_judge::history::HistoryEvent;
+use meridian_kms::RegionName;
 
-use crate::application::cause::touches;
-use crate::application::requests::{End, Request};
+use crate::application::OperationSummary;
+use crate::application::faults::RegionFaults;
+use crate::application::requests::{End, Requests};
+
+#[derive(Default)]
+struct Group {
+    requests: usize,
+    answered: usize,
+    /// The calls between two resets, by the number of resets before them.
+    epochs: BTreeMap<usize, Vec<CallEnd>>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CallEnd {
+    ended_ms: i64,
+    began_ms: i64,
+    is_answered: bool,
+}
+
+/// `faults` has an entry for each region.
+pub(super) fn summaries(
+    requests: &Requests,
+    regions: &[RegionName],
+    faults: &[RegionFaults<'_>],
+) -> Vec<OperationSummary> {
+    let mut groups: BTreeMap<(usize, &'static str), Group> = BTreeMap::new();
+    for request in requests.iter() {
+        let name = (request.target.region, request.target.operation.name());
+        let group = groups.entry(name).or_default();
+        group.requests += 1;
+        group.answered += usize::from(request.answered_ms().is_some());
+        let ends = group.epochs.entry(request.subject.epoch).or_default();
+        ends.extend(request.attempts().map(|it| CallEnd {
+            ended_ms: it.ended_ms,
+            began_ms: it.began_ms,
+            is_answered: it.end == End::Answered,
+        }));
+    }
+    let summary = |((region, operation), group): ((usize, _), Group)| {
+        let outages: Vec<_> = group.epochs.into_values().flat_map(outages).collect();
+        let lengths = outages.iter().map(|it| it.end - it.start);
+        let recoveries = outages.iter().map(|it| recovery_ms(&faults[region], it));
+        OperationSummary {
+            region: regions[region].to_string(),
+            operation,
+            requests: group.requests,
+            answered: group.answered,
+            longest_outage_ms: lengths.max().unwrap_or(0),
+            recovery_ms: recoveries.max().unwrap_or(0),
+        }
+    };
+    groups.into_iter().map(summary).collect()
+}
 
 /// Each from the beginning of the first request that fails to the next answer, or to the last
 /// failure.
-pub(super) fn outages(requests: &[&Request<'_>]) -> Vec<Range<i64>> {
-    let attempts = requests.iter().flat_map(|request| &request.attempts);
-    let mut ends: Vec<(i64, i64, bool)> = attempts
-        .map(|it| (it.ended_ms, it.began_ms, it.end == End::Answered))
-        .collect();
+fn outages(mut ends: Vec<CallEnd>) -> Vec<Range<i64>> {
     ends.sort_unstable();
     let mut outages: Vec<Range<i64>> = Vec::new();
     let mut is_failing = false;
-    for (ended_ms, began_ms, is_answered) in ends {
-        if !is_answered && !is_failing {
-            outages.push(began_ms..ended_ms);
+    for call in ends {
+        if !call.is_answered && !is_failing {
+            outages.push(call.began_ms..call.ended_ms);
         }
         if let Some(outage) = outages.last_mut()
-            && (is_failing || !is_answered)
+            && (is_failing || !call.is_answered)
         {
-            outage.end = ended_ms;
+            outage.end = call.ended_ms;
         }
-        is_failing = !is_answered;
+        is_failing = !call.is_answered;
     }
     outages
 }
 
-/// The longest time that the application waited for an answer while nothing was wrong in the region
-/// any more.
-pub(super) fn recovery_ms(history: &History, region: usize, outages: &[Range<i64>]) -> i64 {
-    let faults = faults(history, region);
-    let waited = |outage: &Range<i64>| {
-        let during = faults.iter().filter(|fault| fault.start < outage.end);
-        let healed_ms = during.map(|fault| fault.end).max().unwrap_or(i64::MIN);
-        (outage.end - healed_ms.max(outage.start)).max(0)
-    };
-    outages.iter().map(waited).max().unwrap_or(0)
-}
-
-/// When something was wrong that touches the region.
-fn faults(history: &History, region: usize) -> Vec<Range<i64>> {
-    let (mut active, mut ended) = (BTreeMap::new(), Vec::new());
-    for seen in &history.seen {
-        match seen {
-            HistoryEvent::FaultBegan {
-                at_ms, id, site, ..
-            } if touches(*site, region) => {
-                active.insert(id, *at_ms);
-            }
-            HistoryEvent::FaultEnded { at_ms, id, .. } => {
-                ended.extend(active.remove(id).map(|began_ms| began_ms..*at_ms));
-            }
-            _ => {}
-        }
-    }
-    ended.extend(active.into_values().map(|began_ms| began_ms..i64::MAX));
-    ended
+/// How long the application waited for an answer while nothing was wrong in the region any more.
+fn recovery_ms(faults: &RegionFaults<'_>, outage: &Range<i64>) -> i64 {
+    let healed_ms = faults.healed_ms(outage.end).unwrap_or(i64::MIN);
+    outage
+        .end
+        .saturating_sub(healed_ms.max(outage.start))
+        .max(0)
 }

@@ -1,17 +1,62 @@
-//! The requests of an application: calls, with those that only repeat them.
+//! The requests of an application: calls, with those that only repeat them. A run can have millions,
+//! so a request takes 40 bytes, and what many have in common is stored once.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 
-use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::{HistoryEvent, Invoked};
+use meridian_kms::{KeyRef, Operation};
+use sha2::{Digest as _, Sha256};
+
+use crate::application::interner::{Id, Interner};
+
+/// All requests, in the order in which they began.
+#[derive(Default)]
+pub(super) struct Requests {
+    stored: Vec<StoredRequest>,
+    /// The calls after the first, by the index of their request.
+    retries: BTreeMap<usize, Vec<Attempt>>,
+    /// The index of a request, by the hash of its invocation ID.
+    invocations: BTreeMap<NonZeroU64, usize>,
+    /// For each running call, the index of its request, and of the retry if it is one.
+    running: BTreeMap<u64, (usize, Option<usize>)>,
+    targets: Interner<Target>,
+    subjects: Interner<Subject>,
+    codes: Interner<String>,
+}
+
+struct StoredRequest {
+    first: Attempt,
+    body: Option<NonZeroU64>,
+    target: Id,
+    subject: Id,
+}
+
+/// What is called, and where.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Target {
+    pub(super) region: usize,
+    pub(super) operation: Operation,
+}
+
+/// What a request is about. After a reset, the same key ID is another key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Subject {
+    /// How many resets came before it.
+    pub(super) epoch: usize,
+    pub(super) key: Option<KeyRef>,
+}
 
 /// One request of the application.
+#[derive(Clone, Copy)]
 pub(super) struct Request<'a> {
-    /// Its first call.
-    pub(super) first: &'a Invoked,
-    /// Every call that was made for it, at least one.
-    pub(super) attempts: Vec<Attempt>,
+    pub(super) target: Target,
+    pub(super) subject: &'a Subject,
+    /// A hash of what was sent, if the history has one.
+    pub(super) body: Option<NonZeroU64>,
+    pub(super) first: &'a Attempt,
+    pub(super) retries: &'a [Attempt],
 }
 
 /// One call.
@@ -22,80 +67,109 @@ pub(super) struct Attempt {
 }
 
 /// How a call ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum End {
     Answered,
     Refused {
-        code: String,
+        /// For [`Requests::code`].
+        code: Id,
         /// A fault refused it, or had it answered from an older view.
         by_fault: bool,
     },
     Unknown,
 }
 
-impl Request<'_> {
-    pub(super) fn answered_at_once(&self) -> bool {
-        self.attempts
-            .first()
-            .is_some_and(|it| it.end == End::Answered)
+impl<'a> Request<'a> {
+    /// Every call that was made for it.
+    pub(super) fn attempts(self) -> impl DoubleEndedIterator<Item = &'a Attempt> {
+        std::iter::once(self.first).chain(self.retries)
     }
 
     /// When it was answered, if it was.
-    pub(super) fn answered_ms(&self) -> Option<i64> {
-        let answered = self.attempts.iter().find(|it| it.end == End::Answered);
+    pub(super) fn answered_ms(self) -> Option<i64> {
+        let answered = self.attempts().find(|it| it.end == End::Answered);
         answered.map(|it| it.ended_ms)
     }
 }
 
-/// All requests, in the order in which they began.
-pub(super) fn requests(history: &History) -> Vec<Request<'_>> {
-    let mut requests: Vec<Request<'_>> = Vec::new();
-    // Where the attempt of a call is, and the request of an invocation.
-    let mut places = BTreeMap::new();
-    let mut invocations = BTreeMap::new();
-    for seen in &history.seen {
-        match seen {
-            HistoryEvent::Invoke(call) => {
-                let same = call.invocation.as_deref().filter(|it| *it != BYSTANDER);
-                let request = same.and_then(|id| invocations.get(id).copied());
-                let request = request.unwrap_or_else(|| {
-                    requests.push(Request {
-                        first: call,
-                        attempts: Vec::new(),
-                    });
-                    requests.len() - 1
-                });
-                if let Some(id) = same {
-                    invocations.insert(id, request);
-                }
-                places.insert(call.call, (request, requests[request].attempts.len()));
-                requests[request].attempts.push(Attempt {
-                    began_ms: call.at_ms,
-                    ended_ms: call.at_ms,
-                    end: End::Unknown,
-                });
-            }
-            HistoryEvent::Ok(_) | HistoryEvent::Fail { .. } | HistoryEvent::Unknown { .. } => {
-                let place = seen.call().and_then(|call| places.remove(&call));
-                if let Some((request, attempt)) = place {
-                    let attempt = &mut requests[request].attempts[attempt];
-                    attempt.ended_ms = seen.at_ms().unwrap_or(attempt.began_ms);
-                    attempt.end = end(seen);
-                }
-            }
-            _ => {}
+impl Requests {
+    /// Adds a call. Returns whether it is a new request rather than a retry.
+    pub(super) fn begin(&mut self, call: &Invoked, epoch: usize) -> bool {
+        let attempt = Attempt {
+            began_ms: call.at_ms,
+            ended_ms: call.at_ms,
+            end: End::Unknown,
+        };
+        let new = self.stored.len();
+        let index = match call.invocation.as_deref() {
+            None | Some(BYSTANDER) => new,
+            Some(id) => *self.invocations.entry(hash(id)).or_insert(new),
+        };
+        if index != new {
+            let retries = self.retries.entry(index).or_default();
+            self.running.insert(call.call, (index, Some(retries.len())));
+            retries.push(attempt);
+            return false;
+        }
+        let (region, operation, key) = (call.region, call.operation, call.key);
+        self.running.insert(call.call, (index, None));
+        self.stored.push(StoredRequest {
+            first: attempt,
+            body: call.manner.as_ref().map(|it| hash(&it.request)),
+            target: self.targets.id(&Target { region, operation }),
+            subject: self.subjects.id(&Subject { epoch, key }),
+        });
+        true
+    }
+
+    /// Takes an event that ends a call.
+    pub(super) fn end(&mut self, event: &HistoryEvent) {
+        let Some((index, retry)) = event.call().and_then(|call| self.running.remove(&call)) else {
+            return;
+        };
+        let attempt = match retry {
+            None => &mut self.stored[index].first,
+            Some(retry) => &mut self.retries.entry(index).or_default()[retry],
+        };
+        attempt.ended_ms = event.at_ms().unwrap_or(attempt.began_ms);
+        attempt.end = match event {
+            HistoryEvent::Ok(_) => End::Answered,
+            HistoryEvent::Fail { code, by_fault, .. } => End::Refused {
+                code: self.codes.id(code),
+                by_fault: *by_fault,
+            },
+            _ => End::Unknown,
+        };
+    }
+
+    /// Frees what is only needed to recognize retries.
+    pub(super) fn close(&mut self) {
+        self.invocations.clear();
+    }
+
+    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = Request<'_>> {
+        let stored = self.stored.iter().enumerate();
+        stored.map(|(index, it)| Request {
+            target: *self.targets.get(it.target),
+            subject: self.subjects.get(it.subject),
+            body: it.body,
+            first: &it.first,
+            retries: self.retries.get(&index).map_or(&[], Vec::as_slice),
+        })
+    }
+
+    /// The error code of a refused call.
+    pub(super) fn code(&self, end: End) -> Option<&str> {
+        match end {
+            End::Refused { code, .. } => Some(self.codes.get(code)),
+            End::Answered | End::Unknown => None,
         }
     }
-    requests
 }
 
-fn end(seen: &HistoryEvent) -> End {
-    match seen {
-        HistoryEvent::Ok(_) => End::Answered,
-        HistoryEvent::Fail { code, by_fault, .. } => End::Refused {
-            code: code.clone(),
-            by_fault: *by_fault,
-        },
-        _ => End::Unknown,
-    }
+/// Among a million texts, two have the same hash once in 30 million runs.
+fn hash(text: &str) -> NonZeroU64 {
+    let mut bytes = [0; 8];
+    bytes.copy_from_slice(&Sha256::digest(text)[..8]);
+    NonZeroU64::new(u64::from_le_bytes(bytes)).unwrap_or(NonZeroU64::MIN)
 }

@@ -1,8 +1,9 @@
 //! Applications with one habit each, and those that only look alike.
 
-use meridian_judge::history::{HistoryEvent, Returned};
+use meridian_judge::History;
+use meridian_judge::history::{HistoryEvent, Invoked, Manner, Returned};
+use meridian_kms::{KeyRef, Operation};
 
-use super::*;
 use crate::Application;
 
 /// An application while it calls.

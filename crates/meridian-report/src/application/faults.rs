@@ -1,0 +1,115 @@
+//! The faults of a run, indexed by region and time.
+
+use std::collections::BTreeMap;
+
+use meridian_judge::history::{FaultSite, HistoryEvent};
+
+/// All faults, in the order in which they began.
+#[derive(Default)]
+pub(super) struct FaultLog {
+    pub(super) all: Vec<LoggedFault>,
+    /// Indexes of the faults whose end has not been seen, by ID.
+    active: BTreeMap<String, usize>,
+}
+
+pub(super) struct LoggedFault {
+    pub(super) id: String,
+    pub(super) kind: String,
+    pub(super) site: FaultSite,
+    /// The only operation that it applies to, if it names one.
+    pub(super) operation: Option<String>,
+    pub(super) began_ms: i64,
+    pub(super) ended_ms: Option<i64>,
+    /// How often it had an effect. Only the event of its end says so.
+    pub(super) effects: Option<u64>,
+}
+
+/// The faults that touch one region, in the order in which they began.
+pub(super) struct RegionFaults<'a> {
+    faults: Vec<&'a LoggedFault>,
+    /// For each, the last one before it that ends later. These links only lead through faults that
+    /// are active at the same time, so a search does not slow down as a run gets longer.
+    outlasted_by: Vec<Option<usize>>,
+}
+
+impl FaultLog {
+    pub(super) fn see(&mut self, event: &HistoryEvent) {
+        match event {
+            HistoryEvent::FaultBegan {
+                at_ms,
+                id,
+                kind,
+                site,
+                fault,
+            } => {
+                if let Some(replaced) = self.active.insert(id.clone(), self.all.len()) {
+                    self.all[replaced].ended_ms.get_or_insert(*at_ms);
+                }
+                self.all.push(LoggedFault {
+                    id: id.clone(),
+                    kind: kind.clone(),
+                    site: *site,
+                    operation: fault["calls"]["operation"].as_str().map(str::to_owned),
+                    began_ms: *at_ms,
+                    ended_ms: None,
+                    effects: None,
+                });
+            }
+            HistoryEvent::FaultEnded { at_ms, id, struck } => {
+                if let Some(index) = self.active.remove(id) {
+                    self.all[index].ended_ms.get_or_insert(*at_ms);
+                    self.all[index].effects = Some(*struck);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn in_region(&self, region: usize) -> RegionFaults<'_> {
+        let mut found = RegionFaults {
+            faults: Vec::new(),
+            outlasted_by: Vec::new(),
+        };
+        for fault in self.all.iter().filter(|it| it.touches(region)) {
+            let ends_later = |it: &usize| found.faults[*it].end_ms() > fault.end_ms();
+            let longer = found.search(found.faults.len()).find(ends_later);
+            found.faults.push(fault);
+            found.outlasted_by.push(longer);
+        }
+        found
+    }
+}
+
+impl LoggedFault {
+    pub(super) fn touches(&self, region: usize) -> bool {
+        match self.site {
+            FaultSite::Everywhere => true,
+            FaultSite::Region(at) | FaultSite::Around(at) => at == region,
+            FaultSite::Link(from, to) => from == region || to == region,
+        }
+    }
+
+    pub(super) fn end_ms(&self) -> i64 {
+        self.ended_ms.unwrap_or(i64::MAX)
+    }
+}
+
+impl RegionFaults<'_> {
+    /// The kind of the last fault to begin, of those that are active at some time in this span.
+    pub(super) fn kind_during(&self, from_ms: i64, to_ms: i64) -> Option<&str> {
+        let begun = self.faults.partition_point(|it| it.began_ms <= to_ms);
+        let mut faults = self.search(begun).map(|it| self.faults[it]);
+        Some(&faults.find(|it| it.end_ms() >= from_ms)?.kind)
+    }
+
+    /// When the last of the faults ends that began before this time.
+    pub(super) fn healed_ms(&self, before_ms: i64) -> Option<i64> {
+        let begun = self.faults.partition_point(|it| it.began_ms < before_ms);
+        self.search(begun).last().map(|it| self.faults[it].end_ms())
+    }
+
+    /// Of the first `count` faults, the last one and then those that end later and later.
+    fn search(&self, count: usize) -> impl Iterator<Item = usize> {
+        std::iter::successors(count.checked_sub(1), |it| self.outlasted_by[*it])
+    }
+}

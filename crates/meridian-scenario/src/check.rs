@@ -20,6 +20,7 @@ pub(crate) fn mistakes(scenario: &Scenario, words: &BTreeSet<String>) -> Vec<Mis
     let mut check = Check {
         scenario,
         names: Names::of(scenario),
+        waits_in_cycle: vec![None; scenario.timeline.len()],
         found: Vec::new(),
         path: Vec::new(),
     };
@@ -36,6 +37,8 @@ pub(crate) fn mistakes(scenario: &Scenario, words: &BTreeSet<String>) -> Vec<Mis
 struct Check<'a> {
     scenario: &'a Scenario,
     names: Names<'a>,
+    /// For each step, whether the chain of steps that it waits for has a cycle, once that is known.
+    waits_in_cycle: Vec<Option<bool>>,
     found: Vec<MistakeAt>,
     /// What is being looked at.
     path: Vec<String>,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::action::Action;
+use crate::action::{Action, Heal};
 use crate::call::{Call, KeyName};
 use crate::scenario::Scenario;
 
@@ -16,6 +16,9 @@ pub(crate) struct Names<'a> {
     pub(crate) steps: BTreeMap<&'a str, usize>,
     /// IDs of faults.
     pub(crate) faults: BTreeSet<&'a str>,
+    /// IDs of faults that a step heals by name.
+    healed: BTreeSet<&'a str>,
+    heals_all: bool,
 }
 
 impl<'a> Names<'a> {
@@ -33,6 +36,8 @@ impl<'a> Names<'a> {
             grants: BTreeSet::new(),
             steps: BTreeMap::new(),
             faults: BTreeSet::new(),
+            healed: BTreeSet::new(),
+            heals_all: false,
         };
         for (index, step) in scenario.timeline.iter().enumerate() {
             names.steps.entry(&step.name).or_insert(index);
@@ -41,8 +46,11 @@ impl<'a> Names<'a> {
                 Action::Fault { fault, .. } => {
                     names.faults.insert(&fault.id);
                 }
-                Action::Heal(_)
-                | Action::Profile(_)
+                Action::Heal(Heal::One(id)) => {
+                    names.healed.insert(id);
+                }
+                Action::Heal(Heal::All) => names.heals_all = true,
+                Action::Profile(_)
                 | Action::Advance(_)
                 | Action::Holds { .. }
                 | Action::Show { .. }
@@ -74,56 +82,60 @@ impl<'a> Names<'a> {
     }
 
     pub(crate) fn region(&self, name: &str) -> Result<(), String> {
-        known("region of the topology", name, self.regions.iter())
+        known("region of the topology", name, &self.regions)
     }
 
     pub(crate) fn key(&self, name: &str) -> Result<(), String> {
         match KeyName::of(name) {
             KeyName::Alias(_) => Ok(()),
-            KeyName::Id(key) => known("key", key, self.keys.iter()),
+            KeyName::Id(key) => known("key", key, &self.keys),
             KeyName::Arn { key, region } => {
-                known("key", key, self.keys.iter())?;
+                known("key", key, &self.keys)?;
                 self.region(region)
             }
         }
     }
 
     pub(crate) fn ciphertext(&self, name: &str) -> Result<(), String> {
-        known("ciphertext", name, self.ciphertexts.iter())
+        known("ciphertext", name, &self.ciphertexts)
     }
 
     pub(crate) fn grant(&self, name: &str) -> Result<(), String> {
-        known("grant", name, self.grants.iter())
+        known("grant", name, &self.grants)
     }
 
     pub(crate) fn step(&self, name: &str) -> Result<(), String> {
-        known("step", name, self.steps.keys())
+        match self.steps.contains_key(name) {
+            true => Ok(()),
+            false => Err(unknown("step", name, self.steps.keys())),
+        }
+    }
+
+    pub(crate) fn is_healed(&self, fault: &str) -> bool {
+        self.heals_all || self.healed.contains(fault)
     }
 
     pub(crate) fn fault(&self, id: &str) -> Result<(), String> {
-        known("fault", id, self.faults.iter())
+        known("fault", id, &self.faults)
     }
 }
 
 /// Names of one kind that a mistake lists, at most.
 const LISTED_MAX: usize = 12;
 
-/// Is the name one of these? If not, says which there are.
-pub(crate) fn known<'n>(
-    what: &str,
-    name: &str,
-    names: impl Iterator<Item = &'n &'n str>,
-) -> Result<(), String> {
-    let names: Vec<&str> = names.copied().collect();
-    if names.contains(&name) {
-        return Ok(());
+fn known(what: &str, name: &str, names: &BTreeSet<&str>) -> Result<(), String> {
+    match names.contains(name) {
+        true => Ok(()),
+        false => Err(unknown(what, name, names.iter())),
     }
-    match names.as_slice() {
-        [] => Err(format!("{name:?} is no {what}; there is none")),
-        some if some.len() <= LISTED_MAX => {
-            let list = some.join(", ");
-            Err(format!("{name:?} is no {what}; there is {list}"))
-        }
-        _ => Err(format!("{name:?} is no {what}")),
+}
+
+/// Says that the name is none of these, and lists them if they are few.
+fn unknown<'n>(what: &str, name: &str, names: impl Iterator<Item = &'n &'n str>) -> String {
+    let names: Vec<&str> = names.copied().take(LISTED_MAX + 1).collect();
+    match names.len() {
+        0 => format!("{name:?} is no {what}; there is none"),
+        1..=LISTED_MAX => format!("{name:?} is no {what}; there is {}", names.join(", ")),
+        _ => format!("{name:?} is no {what}"),
     }
 }

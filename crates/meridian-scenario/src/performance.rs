@@ -2,7 +2,7 @@
 //! remembers what came of it; a driver does it. Times are the driver's, in
 //! milliseconds from wherever it counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::action::Action;
 use crate::condition::Condition;
@@ -16,6 +16,9 @@ use crate::task::{Due, Task};
 use crate::view::View;
 
 mod endings;
+mod schedule;
+
+use schedule::Schedule;
 
 /// A scenario while it happens.
 pub struct Performance {
@@ -27,6 +30,9 @@ pub struct Performance {
     setups: std::collections::VecDeque<Setup>,
     settled: Vec<Condition>,
     steps: Vec<StepProgress>,
+    schedule: Schedule,
+    /// The step and the record of each fault that has begun and not been healed, by its ID.
+    unhealed: BTreeMap<String, Vec<(usize, usize)>>,
     running: BTreeMap<u64, Running>,
     /// Steps whose regions do not show yet what they should.
     looks: Vec<Look>,
@@ -74,6 +80,8 @@ impl Performance {
         let (setups, settled) = prologue::of(&scenario);
         Performance {
             steps: vec![StepProgress::default(); scenario.timeline.len()],
+            schedule: Schedule::new(&scenario.timeline),
+            unhealed: BTreeMap::new(),
             setups: setups.into(),
             settled,
             scenario,
@@ -93,6 +101,16 @@ impl Performance {
     /// What is due now. A driver asks again when something has ended, when the
     /// view has changed, and at [`Performance::next_time`].
     pub fn due(&mut self, now_ms: i64, view: &View) -> Vec<Due> {
+        self.advance(now_ms, view, None)
+    }
+
+    /// The same for a driver that knows which keys of the view have changed since it last asked.
+    /// Conditions about other keys are not checked again.
+    pub fn due_after_changes(&mut self, now_ms: i64, view: &View, keys: &[String]) -> Vec<Due> {
+        self.advance(now_ms, view, Some(keys))
+    }
+
+    fn advance(&mut self, now_ms: i64, view: &View, changed: Option<&[String]>) -> Vec<Due> {
         let start_ms = *self.start_ms.get_or_insert(now_ms);
         let limit_ms = self.zero_ms.unwrap_or(start_ms) + self.scenario.time_limit.ms();
         self.time_is_over |= now_ms >= limit_ms;
@@ -100,7 +118,7 @@ impl Performance {
             return Vec::new();
         }
         match self.zero_ms {
-            Some(zero_ms) => self.of_timeline(now_ms, zero_ms, view),
+            Some(_) => self.of_timeline(now_ms, view, changed),
             None => self.of_prologue(now_ms, view),
         }
     }
@@ -145,26 +163,30 @@ impl Performance {
             let task = Task::Run(self.scenario.run.clone());
             due.push(self.begin("run".into(), Running::Application(record), task));
         }
-        due.extend(self.of_timeline(now_ms, now_ms, view));
+        (0..self.steps.len()).for_each(|index| self.reschedule(index));
+        due.extend(self.of_timeline(now_ms, view, None));
         due
     }
 
-    fn of_timeline(&mut self, now_ms: i64, zero_ms: i64, view: &View) -> Vec<Due> {
+    /// Begins the steps that are due, in one pass in the order of the timeline. A step that a later
+    /// one makes due waits for the next pass.
+    fn of_timeline(&mut self, now_ms: i64, view: &View, changed: Option<&[String]>) -> Vec<Due> {
         for look in std::mem::take(&mut self.looks) {
             self.look(look, now_ms, view);
         }
-        let mut due = Vec::new();
-        for index in 0..self.steps.len() {
-            if let Trigger::When(condition) = &self.scenario.timeline[index].trigger
-                && self.steps[index].held_ms.is_none()
-                && condition.holds(view)
-            {
-                self.steps[index].held_ms = Some(now_ms);
-            }
-            while self.due_ms(index, zero_ms).is_some_and(|at| at <= now_ms) {
+        self.check_conditions(now_ms, view, changed);
+        let (mut due, mut ready, mut position) = (Vec::new(), BTreeSet::new(), 0);
+        loop {
+            ready.extend(std::iter::from_fn(|| self.schedule.pop_due(now_ms)));
+            let Some(&index) = ready.range(position..).next() else {
+                break;
+            };
+            while self.due_ms(index).is_some_and(|at| at <= now_ms) {
                 due.extend(self.step_begins(index, now_ms, view));
             }
+            position = index + 1;
         }
+        ready.into_iter().for_each(|index| self.reschedule(index));
         due
     }
 
@@ -191,23 +213,12 @@ impl Performance {
         }
     }
 
-    fn due_ms(&self, index: usize, zero_ms: i64) -> Option<i64> {
-        let step = &self.scenario.timeline[index];
-        let other = match &step.trigger {
-            Trigger::Next => index.checked_sub(1).map(|before| &self.steps[before]),
-            Trigger::After(other) | Trigger::AfterEndOf(other) => {
-                let mut steps = self.scenario.timeline.iter();
-                let other = steps.position(|it| it.name == *other);
-                other.map(|other| &self.steps[other])
-            }
-            Trigger::At(_) | Trigger::Every { .. } | Trigger::When(_) | Trigger::Before(_) => None,
-        };
-        self.steps[index].due_ms(step, zero_ms, other)
-    }
-
     fn step_begins(&mut self, index: usize, now_ms: i64, view: &View) -> Option<Due> {
         self.steps[index].begun += 1;
         let (time, step) = (self.steps[index].begun, &self.scenario.timeline[index]);
+        if self.steps[index].is_spent(step) {
+            self.schedule.spend(step);
+        }
         let (name, action) = (step.name.clone(), step.action.clone());
         let expected = match &action {
             Action::Call { expect, .. } => Some(expect.words()),
@@ -227,6 +238,9 @@ impl Performance {
             Action::Fault { mut fault, lasting } => {
                 let ends_ms = lasting.map(|it| now_ms + it.ms());
                 self.steps[index].ended_ms = ends_ms;
+                self.reschedule_successors(index);
+                let unhealed = self.unhealed.entry(fault.id.clone()).or_default();
+                unhealed.push((index, record));
                 self.records[record].fault_ended_ms = ends_ms.map(|ms| self.since_zero(ms));
                 fault.duration_ms = lasting.map(|it| it.ms().unsigned_abs());
                 Task::Fault(fault)
@@ -267,8 +281,9 @@ impl Performance {
             return None;
         }
         let start_ms = self.zero_ms.or(self.start_ms)?;
-        let steps = (0..self.steps.len()).filter_map(|index| self.due_ms(index, self.zero_ms?));
-        steps
+        self.schedule
+            .next_ms()
+            .into_iter()
             .chain(self.looks.iter().map(|it| it.until_ms))
             .chain([start_ms + self.scenario.time_limit.ms()])
             .min()
@@ -276,23 +291,14 @@ impl Performance {
 
     /// Does the view decide about something that has not happened?
     pub fn is_watching(&self) -> bool {
-        let waits = |(step, progress): (&crate::step::Step, &StepProgress)| {
-            matches!(step.trigger, Trigger::When(_)) && progress.held_ms.is_none()
-        };
-        let mut steps = self.scenario.timeline.iter().zip(&self.steps);
         let looks = self.zero_ms.is_none() || !self.looks.is_empty();
-        !self.is_over() && (looks || steps.any(waits))
+        !self.is_over() && (looks || self.schedule.has_watchers())
     }
 
     /// Is nothing due any more?
     pub fn is_over(&self) -> bool {
-        let spent = |(step, progress): (&crate::step::Step, &StepProgress)| {
-            let is_in_vain = self.application_ended && matches!(step.trigger, Trigger::Before(_));
-            is_in_vain || progress.is_spent(step)
-        };
-        let mut steps = self.scenario.timeline.iter().zip(&self.steps);
         let idle = self.running.is_empty() && self.looks.is_empty();
-        let all = self.zero_ms.is_some() && idle && steps.all(spent);
+        let all = self.zero_ms.is_some() && idle && self.schedule.is_spent(self.application_ended);
         self.trouble.is_some() || self.time_is_over || all
     }
 
@@ -309,6 +315,7 @@ impl Performance {
     /// The application makes the call that this step waits for.
     pub fn call_arrives(&mut self, index: usize, now_ms: i64) {
         self.steps[index].held_ms.get_or_insert(now_ms);
+        self.reschedule(index);
     }
 
     /// Has this step been done, so that the call which waits for it can go on?

@@ -5,6 +5,7 @@ mod drawn;
 mod fit;
 mod perform;
 mod tasks;
+mod view;
 
 pub use fit::Refusal;
 pub(crate) use perform::world_with_keys;

@@ -21,6 +21,8 @@ const PATIENCE_MS: i64 = 10_000;
 #[derive(Default)]
 pub(crate) struct Stage {
     pub(crate) bindings: Bindings,
+    /// The names of keys that were created and are not in the view yet.
+    pub(crate) created: Vec<String>,
     /// Calls that have not ended.
     pub(crate) acts: BTreeMap<u64, Act>,
     /// What has ended and not been told to the performance.
@@ -177,6 +179,9 @@ impl World {
                     _ => None,
                 };
                 let answer = self.stage.bindings.answered(&act.call, &response);
+                if let Call::Create { key, .. } = &act.call {
+                    self.stage.created.push(key.clone());
+                }
                 if act.judged {
                     self.succeeded(call, &act.waiting, response, &served.staleness);
                 }

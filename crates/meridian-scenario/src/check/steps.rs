@@ -1,7 +1,5 @@
 //! What the steps of a timeline mean.
 
-use std::collections::BTreeSet;
-
 use meridian_chaos::{Fault, Nodes};
 use meridian_kms::KeyState;
 use meridian_kms::MaterialState;
@@ -42,9 +40,9 @@ impl<'a> Check<'a> {
                 }
             }
             Trigger::When(condition) => self.condition("when", condition),
-            Trigger::After(other) => self.after("after", step, other),
+            Trigger::After(other) => self.after("after", index, other),
             Trigger::AfterEndOf(other) => {
-                self.after("after_end_of", step, other);
+                self.after("after_end_of", index, other);
                 let other = self.step_named(other);
                 if other.is_some_and(|it| !matches!(it.action, Action::Fault { .. })) {
                     self.wrong(&["after_end_of"], "that step is no fault: say after");
@@ -59,28 +57,43 @@ impl<'a> Check<'a> {
     }
 
     /// Steps that wait for each other never happen.
-    fn after(&mut self, field: &str, step: &'a Step, other: &'a str) {
+    fn after(&mut self, field: &str, index: usize, other: &str) {
         if let Err(what) = self.names.step(other) {
             return self.wrong(&[field], what);
         }
-        let mut met = BTreeSet::from([step.name.as_str()]);
-        let mut next = Some(other);
-        while let Some(name) = next {
-            if !met.insert(name) {
-                let what = format!("it waits for {other:?}, and that waits for it");
-                return self.wrong(&[field], what);
+        if self.has_cycle(index) {
+            let what = format!("it waits for {other:?}, and that waits for it");
+            self.wrong(&[field], what);
+        }
+    }
+
+    /// Follows the steps that this one waits for. All calls together visit each step once.
+    fn has_cycle(&mut self, start: usize) -> bool {
+        let (mut chain, mut next) = (Vec::new(), Some(start));
+        let has_cycle = loop {
+            let Some(index) = next.filter(|it| *it < self.waits_in_cycle.len()) else {
+                break false;
+            };
+            if let Some(known) = self.waits_in_cycle[index] {
+                break known;
             }
-            next = self.step_named(name).and_then(|step| match &step.trigger {
-                Trigger::Next => {
-                    let before = self.names.steps[name].checked_sub(1)?;
-                    Some(self.scenario.timeline[before].name.as_str())
+            // This is the answer if the chain comes back here.
+            self.waits_in_cycle[index] = Some(true);
+            chain.push(index);
+            next = match &self.scenario.timeline[index].trigger {
+                Trigger::Next => index.checked_sub(1),
+                Trigger::After(other) | Trigger::AfterEndOf(other) => {
+                    self.names.steps.get(other.as_str()).copied()
                 }
-                Trigger::After(other) | Trigger::AfterEndOf(other) => Some(other.as_str()),
                 Trigger::At(_) | Trigger::Every { .. } | Trigger::When(_) | Trigger::Before(_) => {
                     None
                 }
-            });
+            };
+        };
+        for index in chain {
+            self.waits_in_cycle[index] = Some(has_cycle);
         }
+        has_cycle
     }
 
     fn action(&mut self, action: &Action) {
@@ -107,7 +120,7 @@ impl<'a> Check<'a> {
                 if let Err(error) = Fault::checked(fault.clone(), &all, String::new(), 0) {
                     self.wrong(&["fault"], error.to_string());
                 }
-                if lasting.is_none() && !self.heals(&fault.id) {
+                if lasting.is_none() && !self.names.is_healed(&fault.id) {
                     let id = &fault.id;
                     let what =
                         format!("it never ends: say for how long, or `heal: {id}` in a step");
@@ -123,17 +136,6 @@ impl<'a> Check<'a> {
             Action::Holds { condition, .. } => self.condition("holds", condition),
             Action::Show { key, .. } => self.unless_ok(&["show"], self.names.key(key)),
         }
-    }
-
-    fn heals(&self, id: &str) -> bool {
-        self.scenario
-            .timeline
-            .iter()
-            .any(|step| match &step.action {
-                Action::Heal(Heal::All) => true,
-                Action::Heal(Heal::One(other)) => other == id,
-                _ => false,
-            })
     }
 
     fn call(&mut self, call: &Call) {

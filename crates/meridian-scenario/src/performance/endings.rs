@@ -31,7 +31,10 @@ impl Performance {
     }
 
     pub(super) fn step_ended(&mut self, index: usize, record: usize, now_ms: i64, ending: Ending) {
-        self.steps[index].done_ms.get_or_insert(now_ms);
+        if self.steps[index].done_ms.is_none() {
+            self.steps[index].done_ms = Some(now_ms);
+            self.reschedule_successors(index);
+        }
         let met = match (&self.scenario.timeline[index].action, &ending) {
             (Action::Call { expect, .. }, Ending::Call(end)) => Some(expect.is_met_by(end)),
             (Action::Show { text, .. }, Ending::Shown(shown)) => {
@@ -71,20 +74,19 @@ impl Performance {
     /// Faults that have begun and not ended are over now.
     pub(super) fn faults_end(&mut self, heal: &Heal, now_ms: i64) {
         let told_ms = self.since_zero(now_ms);
-        for (step, progress) in self.scenario.timeline.iter().zip(&mut self.steps) {
-            let healed = match (&step.action, heal) {
-                (Action::Fault { .. }, Heal::All) => true,
-                (Action::Fault { fault, .. }, Heal::One(id)) => fault.id == *id,
-                _ => false,
-            };
-            if healed && progress.begun > 0 {
-                let end_ms = progress.ended_ms.unwrap_or(now_ms);
-                progress.ended_ms = Some(end_ms.min(now_ms));
-                for record in self.records.iter_mut().filter(|it| it.step == step.name) {
-                    let end_ms = record.fault_ended_ms.unwrap_or(told_ms);
-                    record.fault_ended_ms = Some(end_ms.min(told_ms));
-                }
-            }
+        let healed = match heal {
+            Heal::All => std::mem::take(&mut self.unhealed)
+                .into_values()
+                .flatten()
+                .collect(),
+            Heal::One(id) => self.unhealed.remove(id).unwrap_or_default(),
+        };
+        for (index, record) in healed {
+            let end_ms = self.steps[index].ended_ms.get_or_insert(now_ms);
+            *end_ms = now_ms.min(*end_ms);
+            let end_ms = self.records[record].fault_ended_ms.get_or_insert(told_ms);
+            *end_ms = told_ms.min(*end_ms);
+            self.reschedule_successors(index);
         }
     }
 

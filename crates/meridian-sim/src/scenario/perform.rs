@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use meridian_judge::History;
-use meridian_scenario::view::KeyView;
-use meridian_scenario::{Ending, Performance, Scenario, ScenarioResult, View};
+use meridian_scenario::{Ending, Performance, Scenario, ScenarioResult};
 
 use super::drawn::{self, PerformanceRecord};
 use super::fit::{self, Refusal};
 use super::tasks::Lasting;
+use super::view::TrackedView;
 use crate::client::Clients;
 use crate::event::Event;
 use crate::world::World;
@@ -126,6 +126,7 @@ impl World {
     /// Does what is due until nothing is, or the judge objects.
     fn play(&mut self, performance: &mut Performance) {
         let mut lasting: Vec<(u64, Lasting)> = Vec::new();
+        let mut tracked = TrackedView::new(self);
         let mut seen = None;
         let mut woken_at_ms = None;
         while !self.judge.has_objected() {
@@ -141,7 +142,8 @@ impl World {
             let changed = performance.is_watching() && seen != Some(agreed);
             if !ended.is_empty() || changed || time.is_none_or(|at| at <= self.now_ms) {
                 seen = Some(agreed);
-                let due = performance.due(self.now_ms, &self.view());
+                let keys = tracked.update(self);
+                let due = performance.due_after_changes(self.now_ms, &tracked.view, &keys);
                 let began = !due.is_empty();
                 lasting.extend(due.into_iter().filter_map(|it| self.begin(it)));
                 if began {
@@ -164,20 +166,5 @@ impl World {
             self.now_ms = at_ms;
             self.happen(event);
         }
-    }
-    /// What every region has agreed on about the keys of the scenario.
-    fn view(&self) -> View {
-        let mut view = View::default();
-        let bindings = &self.stage.bindings;
-        for (name, key) in bindings.keys() {
-            let seen = view.keys.entry(name.to_owned()).or_default();
-            for group in &self.groups {
-                let state = group.agreed().key_set_state(key);
-                if let Some(key) = KeyView::of(&state, |id| bindings.number_of(id)) {
-                    seen.insert(group.name.to_string(), key);
-                }
-            }
-        }
-        view
     }
 }

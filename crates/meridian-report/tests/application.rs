@@ -1,0 +1,178 @@
+//! What the analysis says about faults and refusals, in small histories.
+
+use meridian_judge::History;
+use meridian_judge::call::BYSTANDER;
+use meridian_report::{Application, ApplicationBuilder};
+use serde_json::{Value, json};
+
+const KEY: &str = "111122223333/mrk-00000000000000000000000000000001";
+const MATERIAL: &str = "262dcad4bb60731f3487562ee5a3e5223729556170984026e930812052cdb656";
+const US: usize = 0;
+const EU: usize = 1;
+
+/// A history while it is written.
+#[derive(Default)]
+struct Lines(Vec<Value>);
+
+impl Lines {
+    /// A call of the application that takes 10 ms, and is refused with a code or answered.
+    fn call(&mut self, at_ms: i64, region: usize, operation: &str, code: Option<&str>) {
+        self.call_as(None, at_ms, (region, operation), code);
+    }
+
+    fn call_as(&mut self, id: Option<&str>, at_ms: i64, to: (usize, &str), code: Option<&str>) {
+        let call = self.0.len();
+        self.0.push(json!({
+            "type": "invoke", "at_ms": at_ms, "call": call, "client": 0, "node": 0,
+            "region": to.0, "operation": to.1, "key": KEY, "invocation": id,
+        }));
+        self.0.push(json!({
+            "type": if code.is_some() { "fail" } else { "ok" }, "at_ms": at_ms + 10, "call": call,
+            "code": code, "sound": false, "material": MATERIAL,
+        }));
+    }
+
+    fn begin(&mut self, at_ms: i64, kind: &str, site: Value, fault: Value) {
+        self.0.push(json!({
+            "type": "fault_began", "at_ms": at_ms, "id": kind, "kind": kind, "site": site,
+            "fault": fault,
+        }));
+    }
+
+    fn end(&mut self, at_ms: i64, kind: &str, struck: u64) {
+        self.0
+            .push(json!({"type": "fault_ended", "at_ms": at_ms, "id": kind, "struck": struck}));
+    }
+
+    fn saw(&mut self, at_ms: i64, region: usize, state: &str) {
+        let version = json!({"epoch": 1, "number": 1});
+        self.0.push(json!({"type": "saw", "at_ms": at_ms, "region": region, "key": {
+            "key": KEY, "author": true, "state": state, "enabled": true, "version": version,
+            "primary": "us-east-1", "spec": "SYMMETRIC_DEFAULT", "external": false, "replicas": {},
+            "on_demand_rotations": 0, "reported": {},
+            "materials": [{
+                "id": MATERIAL, "state": "CURRENT", "registered": version, "held": true,
+                "rotated": false,
+            }],
+        }}));
+    }
+
+    fn history(&self) -> History {
+        let regions = ["us-east-1", "eu-west-1"].map(|name| name.parse().expect("a region"));
+        History {
+            regions: regions.to_vec(),
+            seen: serde_json::from_value(json!(self.0)).expect("they are events"),
+        }
+    }
+
+    fn analyze(&self) -> Application {
+        Application::of(&self.history())
+    }
+
+    fn affected(&self) -> Vec<u64> {
+        self.analyze()
+            .faults
+            .iter()
+            .map(|it| it.affected_calls)
+            .collect()
+    }
+
+    fn causes(&self) -> Vec<String> {
+        self.analyze()
+            .refusals
+            .into_iter()
+            .map(|it| it.cause)
+            .collect()
+    }
+}
+
+#[test]
+fn a_fault_on_calls_affects_those_of_the_application_that_it_struck() {
+    let (mut lines, throttled) = (Lines::default(), Some("ThrottlingException"));
+    let encrypt = json!({"calls": {"operation": "Encrypt"}});
+    lines.call_as(Some("retried"), 1000, (US, "Encrypt"), throttled);
+    // The line comes after the call that triggered the fault.
+    lines.begin(1015, "calls refuse", json!({"region": US}), encrypt.clone());
+    lines.begin(1015, "calls delay", json!({"region": US}), encrypt);
+    lines.call_as(Some("retried"), 1020, (US, "Encrypt"), throttled);
+    lines.call_as(Some(BYSTANDER), 1040, (US, "Encrypt"), throttled);
+    lines.call_as(Some("retried"), 1060, (US, "Encrypt"), None);
+    lines.call(1080, US, "Decrypt", Some("InvalidCiphertextException"));
+    lines.call(1100, EU, "Encrypt", throttled);
+    lines.end(2000, "calls refuse", 3);
+    lines.end(2000, "calls delay", 1);
+    assert_eq!(lines.affected(), [2, 1]);
+    let fault = &lines.analyze().faults[0];
+    assert_eq!(
+        (fault.began_ms, fault.ended_ms, fault.effects),
+        (1015, Some(2000), 3)
+    );
+}
+
+#[test]
+fn another_fault_affects_the_calls_that_overlap_it_if_it_had_an_effect() {
+    let mut lines = Lines::default();
+    lines.call(900, US, "Encrypt", None);
+    lines.begin(1000, "link cut", json!({"link": [US, EU]}), json!({}));
+    lines.begin(1000, "link delay", json!({"link": [US, EU]}), json!({}));
+    lines.begin(1000, "region crash", json!({"region": EU}), json!({}));
+    lines.call(1100, US, "Encrypt", None);
+    lines.call(1200, EU, "Encrypt", Some("NoLeader"));
+    lines.end(2000, "link cut", 40);
+    lines.end(2000, "link delay", 0);
+    lines.end(2000, "region crash", 1);
+    lines.call(3000, EU, "Encrypt", None);
+    lines.begin(3015, "link pause", json!({"link": [US, EU]}), json!({}));
+    lines.end(4000, "link pause", 1);
+    lines.begin(5000, "node crash", json!({"region": EU}), json!({}));
+    assert_eq!(lines.affected(), [2, 0, 1, 1, 0]);
+    assert_eq!(lines.analyze().faults[4].ended_ms, None);
+}
+
+#[test]
+fn the_cause_is_the_newest_fault_that_is_still_active() {
+    let mut lines = Lines::default();
+    for (at_ms, kind) in [(0, "region crash"), (100, "node cut"), (200, "node pause")] {
+        lines.begin(at_ms, kind, json!({"region": US}), json!({}));
+    }
+    for (at_ms, kind) in [
+        (300, "node pause"),
+        (400, "node cut"),
+        (500, "region crash"),
+    ] {
+        lines.end(at_ms, kind, 1);
+        lines.call(at_ms + 50, US, "Encrypt", Some("NoLeader"));
+    }
+    lines.call(700, US, "Encrypt", None);
+    let during = |kind| format!("us-east-1 could not answer while a fault was active: {kind}");
+    let without = "us-east-1 had no leader".to_owned();
+    assert_eq!(
+        lines.causes(),
+        [during("node cut"), during("region crash"), without]
+    );
+    let operation = &lines.analyze().operations[0];
+    assert_eq!(
+        (operation.longest_outage_ms, operation.recovery_ms),
+        (360, 210)
+    );
+}
+
+#[test]
+fn a_cause_names_what_happened_to_the_key_later_in_a_region_that_was_added() {
+    let mut lines = Lines::default();
+    lines.saw(0, US, "Enabled");
+    lines.call(100, EU, "Decrypt", Some("NotFoundException"));
+    lines.saw(200, EU, "Creating");
+    lines.call(300, EU, "Decrypt", Some("KMSInvalidStateException"));
+    lines.saw(350, EU, "Creating");
+    lines.saw(700, EU, "Enabled");
+    let wanted = [
+        "the key became visible in eu-west-1 100 ms later",
+        "the key was Creating in eu-west-1; it could be used 400 ms later",
+    ];
+    assert_eq!(lines.causes(), wanted);
+    let history = lines.history();
+    let mut builder = ApplicationBuilder::new(&history.regions[..1]);
+    history.seen.iter().for_each(|event| builder.see(event));
+    assert_eq!(builder.finish(&history.regions), lines.analyze());
+}

@@ -10,6 +10,7 @@
 //! a request costs them can be read from the system. A missed target is
 //! printed and is no failure: speed is no test.
 
+mod application;
 mod benchmarks;
 mod etcd;
 mod floor;
@@ -19,6 +20,7 @@ mod kms;
 mod load;
 mod null;
 mod process;
+mod program;
 mod report;
 mod serve;
 mod server;
@@ -49,6 +51,9 @@ struct Cli {
     /// Keys to start a cluster with, in the benchmark `start`
     #[arg(long, default_value_t = 100_000)]
     keys: u64,
+    /// Percent of the full number of calls and steps, in the benchmarks of the `meridian` program
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=100))]
+    percent: u64,
 }
 
 /// How much to measure.
@@ -60,6 +65,15 @@ pub struct Effort {
     pub round: Duration,
     /// Keys of a large cluster.
     pub keys: u64,
+    /// Percent of the full number of calls and steps.
+    pub percent: u64,
+}
+
+impl Effort {
+    /// The wanted share of a full size.
+    pub fn scaled(&self, full: u64) -> u64 {
+        (full * self.percent).div_ceil(100)
+    }
 }
 
 #[tokio::main]
@@ -75,6 +89,7 @@ async fn main() -> anyhow::Result<()> {
         rounds: cli.rounds,
         round: Duration::from_millis(cli.round_ms),
         keys: cli.keys,
+        percent: cli.percent,
     };
     let names = match cli.names.is_empty() {
         true => Benchmark::all(),

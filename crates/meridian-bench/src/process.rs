@@ -32,11 +32,23 @@ pub fn cpu_micros(pid: u32) -> anyhow::Result<u64> {
 /// # Errors
 /// There is no such process.
 pub fn resident_bytes(pid: u32) -> anyhow::Result<u64> {
+    status_bytes(pid, "VmRSS:")
+}
+
+/// The most memory of a process that has been resident, in bytes.
+///
+/// # Errors
+/// There is no such process.
+pub fn peak_resident_bytes(pid: u32) -> anyhow::Result<u64> {
+    status_bytes(pid, "VmHWM:")
+}
+
+fn status_bytes(pid: u32, label: &str) -> anyhow::Result<u64> {
     let path = format!("/proc/{pid}/status");
     let text = std::fs::read_to_string(&path).with_context(|| format!("reading {path}"))?;
-    let line = text.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let line = text.lines().find_map(|line| line.strip_prefix(label));
     let kib = line
         .and_then(|line| line.trim().strip_suffix(" kB"))
-        .context("no VmRSS")?;
+        .with_context(|| format!("no {label} in {path}"))?;
     Ok(kib.trim().parse::<u64>()? * 1024)
 }

@@ -15,7 +15,7 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpListener;
 use tracing_subscriber::{filter::Targets, fmt, prelude::*};
 
-use crate::{floor, null};
+use crate::{application, floor, null};
 
 /// The first word of the line that names the address.
 pub const LISTENS_AT: &str = "listens-at";
@@ -33,6 +33,14 @@ pub enum Serve {
     /// Serve an Encrypt that checks nothing
     #[command(name = "serve-floor", hide = true)]
     Floor,
+    /// Call Encrypt, as an application under `meridian test`
+    #[command(name = "call-encrypt", hide = true)]
+    Application {
+        calls: u64,
+        /// With a disabled key
+        #[arg(long)]
+        refused: bool,
+    },
     /// Serve a cluster, as `meridian up` does
     #[command(name = "serve-cluster", hide = true)]
     Cluster {
@@ -65,6 +73,7 @@ impl Serve {
         match self {
             Serve::Null => serve(null::router()).await,
             Serve::Floor => serve(floor::router()).await,
+            Serve::Application { calls, refused } => application::encrypt(calls, refused).await,
             Serve::Cluster {
                 data_dir,
                 regions,

@@ -13,6 +13,9 @@ use crate::load::Client;
 pub const ACCESS_KEY_ID: &str = "AKIDEXAMPLE";
 pub const SECRET: &str = "the secret of the benchmarks";
 
+/// Every request has it. It is not signed, so a client can replace it.
+pub const INVOCATION_ID: &str = "3f8a2c1e-9b47-4d06-8c55-0a7e61d2b9f4";
+
 /// How long a signature is used: less than the tolerance of a server's clock.
 const SIGNED_FOR: Duration = Duration::from_secs(120);
 
@@ -36,10 +39,7 @@ pub fn post(region: &str, operation: &str, body: &Value) -> Bytes {
         ("Accept-Encoding", "identity"),
         ("User-Agent", "meridian-bench"),
         ("Authorization", &authorization),
-        (
-            "amz-sdk-invocation-id",
-            "3f8a2c1e-9b47-4d06-8c55-0a7e61d2b9f4",
-        ),
+        ("amz-sdk-invocation-id", INVOCATION_ID),
         ("amz-sdk-request", "attempt=1"),
         ("Content-Length", &length),
     ];

@@ -5,9 +5,12 @@ mod disk;
 mod enforcement;
 mod grpc_wire;
 mod json_wire;
-mod memory;
+mod long_report;
+mod long_scenario;
+pub mod memory;
 mod pending_rotation;
 mod start;
+mod test_run;
 
 use clap::ValueEnum;
 
@@ -37,6 +40,14 @@ pub enum Benchmark {
     Disk,
     /// Time from starting a cluster to its first leaders
     Start,
+    /// Time, memory and size of a report of 27,000 calls
+    LongReport,
+    /// `meridian test` with refused calls against answered ones
+    RefusedCalls,
+    /// Memory of `meridian test` with a million calls
+    MillionCalls,
+    /// A simulated scenario against one with a tenth of the steps
+    LongScenario,
 }
 
 impl Benchmark {
@@ -62,6 +73,10 @@ impl Benchmark {
             Benchmark::Memory => "Resident memory of the process per 10,000 keys",
             Benchmark::Disk => "Disk space of three nodes in one process",
             Benchmark::Start => "Start of a cluster",
+            Benchmark::LongReport => "The report of a long simulated run with faults",
+            Benchmark::RefusedCalls => "`meridian test`: refused calls against answered ones",
+            Benchmark::MillionCalls => "`meridian test`: memory of a long run",
+            Benchmark::LongScenario => "A simulated scenario against one with a tenth of the steps",
         }
     }
 
@@ -81,6 +96,10 @@ impl Benchmark {
             Benchmark::Memory => memory::run(report).await,
             Benchmark::Disk => disk::run(report).await,
             Benchmark::Start => start::run(effort, report).await,
+            Benchmark::LongReport => long_report::run(effort, report).await,
+            Benchmark::RefusedCalls => test_run::refused(effort, report).await,
+            Benchmark::MillionCalls => test_run::memory(effort, report).await,
+            Benchmark::LongScenario => long_scenario::run(effort, report).await,
         }
     }
 }

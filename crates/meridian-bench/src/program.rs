@@ -1,0 +1,112 @@
+//! Runs the `meridian` program, and measures its time and memory.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+
+use crate::benchmarks::memory::mib;
+use crate::load::median;
+use crate::process::peak_resident_bytes;
+use crate::report::Report;
+
+/// How often the memory of the running program is read.
+const POLL: Duration = Duration::from_millis(2);
+
+/// The `meridian` program.
+pub struct Program(PathBuf);
+
+/// What a run cost.
+#[derive(Clone, Copy, Debug)]
+pub struct Cost {
+    /// From its start to its end.
+    pub seconds: f64,
+    /// The most resident memory of its own process.
+    pub peak_bytes: u64,
+}
+
+impl fmt::Display for Cost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:.2} s, {:.0} MiB", self.seconds, mib(self.peak_bytes))
+    }
+}
+
+impl Program {
+    /// The one in `MERIDIAN_BIN`, or else the one beside this program. Without one, the benchmark is
+    /// reported as skipped.
+    pub fn find(report: &mut Report) -> Option<Program> {
+        let named = std::env::var_os("MERIDIAN_BIN").map(PathBuf::from);
+        let beside = || Some(std::env::current_exe().ok()?.with_file_name("meridian"));
+        let found = named.or_else(beside).and_then(|it| it.canonicalize().ok());
+        if found.is_none() {
+            let how = "run `cargo build --release` first, or set MERIDIAN_BIN";
+            report.skip("a benchmark of the `meridian` program", how);
+        }
+        found.map(Program)
+    }
+
+    /// Runs it in a directory.
+    ///
+    /// # Errors
+    /// It cannot be started, or fails.
+    pub async fn run(&self, directory: &Path, arguments: &[&str]) -> anyhow::Result<Cost> {
+        let errors = directory.join("stderr");
+        let started = Instant::now();
+        let mut child = Command::new(&self.0)
+            .args(arguments)
+            .current_dir(directory)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(std::fs::File::create(&errors)?)
+            .spawn()
+            .with_context(|| format!("starting {}", self.0.display()))?;
+        let mut peak_bytes = 0;
+        let status = loop {
+            // A process that has just ended has no memory to read.
+            peak_bytes = peak_resident_bytes(child.id()).unwrap_or(peak_bytes);
+            match child.try_wait()? {
+                Some(status) => break status,
+                None => tokio::time::sleep(POLL).await,
+            }
+        };
+        let seconds = started.elapsed().as_secs_f64();
+        let (line, errors) = (arguments.join(" "), std::fs::read_to_string(errors)?);
+        anyhow::ensure!(status.success(), "`meridian {line}`: {status}\n{errors}");
+        Ok(Cost {
+            seconds,
+            peak_bytes,
+        })
+    }
+
+    /// Runs two commands in turns. Gives the cost of each, and the time of the first in terms of the
+    /// second: times are medians over the rounds, and memory is the highest.
+    ///
+    /// # Errors
+    /// As [`Program::run`].
+    pub async fn compare(
+        &self,
+        directory: &Path,
+        rounds: u32,
+        [one, other]: [&[&str]; 2],
+    ) -> anyhow::Result<([Cost; 2], f64)> {
+        let mut pairs = Vec::new();
+        for _ in 0..rounds {
+            pairs.push([
+                self.run(directory, one).await?,
+                self.run(directory, other).await?,
+            ]);
+        }
+        let costs = [0, 1].map(|side| Cost {
+            seconds: median(pairs.iter().map(|it| it[side].seconds)),
+            peak_bytes: pairs
+                .iter()
+                .map(|it| it[side].peak_bytes)
+                .max()
+                .unwrap_or(0),
+        });
+        let ratios = pairs.iter().map(|[one, other]| one.seconds / other.seconds);
+        Ok((costs, median(ratios)))
+    }
+}

@@ -2,7 +2,9 @@
 
 import { held } from "./dom.js";
 import { sections } from "./sections.js";
+import { unpack } from "./unpack.js";
 
-const report = held();
-document.title = `${report.name} · Meridian`;
-document.body.append(...sections(report));
+unpack(held()).then((report) => {
+  document.title = `${report.name} · Meridian`;
+  document.body.append(...sections(report));
+});

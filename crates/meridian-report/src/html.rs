@@ -1,18 +1,81 @@
-//! A run as one page of HTML. Its policy keeps it off the network.
+//! A run as one page of HTML, whose policy keeps it off the network, and as a JSON file. The events
+//! are serialized one at a time, and once for both.
+
+use std::io::{self, Write};
+
+use meridian_judge::history::HistoryEvent;
+use serde_json::{Value, json};
 
 use crate::Run;
 use crate::document::Document;
 use crate::joined::joined;
-use crate::json::json;
+use crate::json::{events, summary};
+use crate::pack::Packer;
 
 /// A run as one page of HTML.
 pub fn html(run: &Run<'_>) -> String {
+    let page = write_json_and_html(run, |_| {}, &mut io::sink());
+    page.expect("a sink takes everything")
+}
+
+/// Writes the document of [`json()`](crate::json()) to `file`, and returns the page of [`html()`].
+///
+/// `amend` can add members to the file. The document that it gets has only the events about faults.
+///
+/// # Errors
+/// What `file` says.
+pub fn write_json_and_html(
+    run: &Run<'_>,
+    amend: fn(&mut Value),
+    file: &mut dyn Write,
+) -> io::Result<String> {
+    let mut packer = Packer::default();
+    let summary = summary(run);
+    packer.push(left_open(&summary.to_string()));
+    packer.push(",\"events\":[");
+    let amended = serde_json::to_string_pretty(&amended(run, summary, amend))?;
+    write!(file, "{},\n  \"events\": [", left_open(&amended))?;
+    drop(amended);
+    let mut separator = "";
+    for event in events(run) {
+        let event = serde_json::to_string(&event)?;
+        write!(file, "{separator}\n    {event}")?;
+        packer.push(separator);
+        packer.push(&event);
+        separator = ",";
+    }
+    file.write_all(b"\n  ]\n}\n")?;
+    packer.push("]}");
+    Ok(page(&packer.finish()))
+}
+
+fn amended(run: &Run<'_>, mut summary: Value, amend: fn(&mut Value)) -> Value {
+    let faults = run.history.seen.iter().filter(|it| {
+        matches!(
+            it,
+            HistoryEvent::FaultBegan { .. } | HistoryEvent::FaultEnded { .. }
+        )
+    });
+    summary["events"] = faults.map(|event| json!(event)).collect();
+    amend(&mut summary);
+    if let Some(members) = summary.as_object_mut() {
+        members.remove("events");
+    }
+    summary
+}
+
+/// The text of an object without its closing brace, so that a member can follow.
+fn left_open(object: &str) -> &str {
+    object.strip_suffix('}').unwrap_or(object).trim_end()
+}
+
+fn page(data: &str) -> String {
     let [script] = joined(["main.js"]);
     let document = Document::new("style/report.css", script);
     let policy = document.policy("");
     document.html(
         &format!(r#"<meta http-equiv="Content-Security-Policy" content="{policy}">"#),
         "report.json has the same content.",
-        &json(run).to_string(),
+        data,
     )
 }

@@ -14,6 +14,7 @@ mod html;
 mod joined;
 mod json;
 mod junit;
+mod pack;
 mod page;
 mod run;
 mod unknown;
@@ -22,7 +23,7 @@ pub use application::{
     Application, ApplicationBuilder, AtRisk, Calls, FaultImpact, Habit, OperationSummary, Refusal,
 };
 pub use console::Console;
-pub use html::html;
+pub use html::{html, write_json_and_html};
 pub use json::json;
 pub use junit::{failed_tests, junit, junit_cases};
 pub use run::{Case, Run};

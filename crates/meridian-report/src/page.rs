@@ -47,6 +47,7 @@ const FILES: &[(&str, &str)] = files!(
     "shown_time.js"
     "time.js"
     "timeline.js"
+    "unpack.js"
     "words.js"
     "writing.js"
     "live/acting.js"

@@ -1,10 +1,11 @@
 //! Reports as their readers see them.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use html5ever::tendril::TendrilSink;
 use markup5ever_rcdom::{Handle, NodeData, RcDom};
 use meridian_judge::history::{FaultSite, HistoryEvent};
 use meridian_judge::{History, Judge, Verdict, Violation};
-use meridian_report::{Run, html, json, junit};
+use meridian_report::{Run, html, json, junit, write_json_and_html};
 use meridian_sim::Plan;
 use quick_xml::XmlVersion;
 use quick_xml::events::Event;
@@ -67,8 +68,44 @@ fn scripts(page: &str) -> [String; 2] {
     scripts.try_into().expect("there are two scripts")
 }
 
+/// What `page/unpack.js` does.
 fn read(document: &str) -> Value {
-    serde_json::from_str(document).expect("it is JSON")
+    let held: Value = serde_json::from_str(document).expect("it is JSON");
+    let Some(packed) = held.as_str() else {
+        return held;
+    };
+    let deflated = BASE64_STANDARD.decode(packed).expect("it is base64");
+    let lines = miniz_oxide::inflate::decompress_to_vec_zlib(&deflated).expect("it is deflated");
+    let lines = String::from_utf8(lines).expect("it is text");
+    let pieces: Vec<&str> = lines.lines().filter(|it| it.starts_with('{')).collect();
+    let text = lines.lines().map(|line| match line.parse::<usize>() {
+        Ok(index) => pieces[index],
+        Err(_) => line.strip_prefix(' ').unwrap_or(line),
+    });
+    serde_json::from_str(&text.collect::<String>()).expect("it is JSON")
+}
+
+#[test]
+fn a_long_report_is_packed_and_its_file_has_the_same_document() {
+    let report = meridian_sim::run(&Plan {
+        history: true,
+        operations: 1000,
+        ..Plan::new(7)
+    });
+    let run = Run {
+        name: "braces { in {\n a name {",
+        ..run(&report.history, &report.verdict)
+    };
+    let (mut wanted, mut file) = (json(&run), Vec::new());
+    let count_faults = |document: &mut Value| {
+        document["added"] = document["events"].as_array().map(Vec::len).into();
+    };
+    let page = write_json_and_html(&run, count_faults, &mut file).expect("it is written");
+    let [document, _] = scripts(&page);
+    assert!(document.len() < wanted.to_string().len() / 5);
+    assert_eq!(read(&document), wanted);
+    wanted["added"] = (2 * report.faults).into();
+    assert_eq!(serde_json::from_slice::<Value>(&file).ok(), Some(wanted));
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! The files of a report: one page for people, JSON for programs, JUnit XML for
 //! test runners.
 
+use std::fs::File;
+use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 
 use anyhow::Context;
@@ -16,21 +18,24 @@ use crate::console::Console;
 pub fn write(console: Console, directory: &Path, run: &Run<'_>) -> anyhow::Result<()> {
     let name = directory.display();
     std::fs::create_dir_all(directory).with_context(|| format!("making {name}"))?;
-    // One file at a time, because a long run needs hundreds of megabytes for each.
     let write_file = |file: &str, text: String| {
         let path = directory.join(file);
         std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))
     };
-    write_file("report.json", json_text(run))?;
-    write_file("report.html", meridian_report::html(run))?;
+    let json = directory.join("report.json");
+    let html = write_json(&json, run).with_context(|| format!("writing {}", json.display()))?;
+    write_file("report.html", html)?;
     write_file("junit.xml", meridian_report::junit(run))?;
     let page = directory.join("report.html");
     console.say(format!("wrote the report {}", page.display()));
     Ok(())
 }
 
-fn json_text(run: &Run<'_>) -> String {
-    let mut json = meridian_report::json(run);
-    meridian_compat::output::add_to_report(&mut json);
-    format!("{json:#}\n")
+/// Returns the page, which is made in the same pass.
+fn write_json(path: &Path, run: &Run<'_>) -> io::Result<String> {
+    let mut file = BufWriter::with_capacity(1 << 16, File::create(path)?);
+    let add_old_members = meridian_compat::output::add_to_report;
+    let html = meridian_report::write_json_and_html(run, add_old_members, &mut file)?;
+    file.flush()?;
+    Ok(html)
 }

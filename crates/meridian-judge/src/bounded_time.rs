@@ -81,6 +81,13 @@ impl Promise for BoundedTime {
         }
         Ok(())
     }
+
+    fn restored(&mut self, seen: &HistoryEvent, _: &mut PromiseContext<'_>) {
+        let HistoryEvent::Saw { region, key, .. } = seen else {
+            return;
+        };
+        self.versions.insert((key.key, *region), key.version);
+    }
 }
 
 impl BoundedTime {

@@ -74,7 +74,9 @@ impl<'a> Causes<'a> {
             if is_last || self.leads_on(seen, key, &mut concerned) {
                 chosen.push(index);
             }
-            if chosen.len() == CAUSES_MAX {
+            // Nothing before a reset has an effect after it.
+            let is_start = !is_last && matches!(seen, HistoryEvent::Reset { .. });
+            if is_start || chosen.len() == CAUSES_MAX {
                 break;
             }
         }

@@ -24,6 +24,8 @@ pub struct Consistency {
     moment: u64,
     /// The first moment of each time that something was seen at.
     times: Vec<(i64, u64)>,
+    /// Whether there are calls that were not checked yet.
+    has_unchecked: bool,
 }
 
 const UNKNOWN: Ends = Ends::Unknown {
@@ -73,9 +75,30 @@ impl Promise for Consistency {
                 self.begin((*region, *key), "");
             }
             HistoryEvent::Healed { .. } => return self.judge(context),
+            HistoryEvent::Reset { .. } if self.has_unchecked => return self.judge(context),
             _ => {}
         }
         Ok(())
+    }
+
+    fn restored(&mut self, seen: &HistoryEvent, _: &mut PromiseContext<'_>) {
+        let HistoryEvent::Saw { region, key, .. } = seen else {
+            return;
+        };
+        let place = (*region, key.key);
+        self.moment += 1;
+        self.saw(place, &key.description);
+        // The model starts with an enabled key.
+        let disable = (!key.enabled).then_some(Action::Disable);
+        let schedule = key.days_until_deletion.map(|_| Action::Schedule);
+        for action in disable.into_iter().chain(schedule) {
+            self.moment += 1;
+            self.calls.entry(place).or_default().push(Interval {
+                action,
+                begins: self.moment,
+                ends: Ends::At(self.moment),
+            });
+        }
     }
 }
 
@@ -118,6 +141,7 @@ impl Consistency {
         let Some((key, action)) = call.key.zip(action(call, returned)) else {
             return;
         };
+        self.has_unchecked = true;
         let calls = self.calls.entry((call.region, key)).or_default();
         calls.push(Interval {
             action,
@@ -130,6 +154,7 @@ impl Consistency {
         while let Some(call) = self.open.keys().next().copied() {
             self.ended(call, None, UNKNOWN, context);
         }
+        self.has_unchecked = false;
         for ((region, key), calls) in &self.calls {
             context.checked("linearizable per key");
             let descriptions = Descriptions::of(calls);

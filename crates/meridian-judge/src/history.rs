@@ -121,6 +121,24 @@ pub enum HistoryEvent {
         /// How often it had an effect; zero if that is not known.
         struck: u64,
     },
+    /// A region was started on first use. It comes last in the list of regions.
+    RegionAdded {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+        name: RegionName,
+    },
+    /// The cluster was reset: its keys, faults and open calls are gone. The regions stay.
+    Reset {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+    },
+    /// The regions start from a saved state. The next `keys` events are `Saw` events that describe
+    /// this state rather than changes.
+    Restored {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+        keys: usize,
+    },
 }
 
 /// Where a fault is. A region is its index in the header.
@@ -187,7 +205,10 @@ impl HistoryEvent {
             | HistoryEvent::Healed { at_ms, .. }
             | HistoryEvent::PutBack { at_ms, .. }
             | HistoryEvent::FaultBegan { at_ms, .. }
-            | HistoryEvent::FaultEnded { at_ms, .. } => Some(*at_ms),
+            | HistoryEvent::FaultEnded { at_ms, .. }
+            | HistoryEvent::RegionAdded { at_ms, .. }
+            | HistoryEvent::Reset { at_ms }
+            | HistoryEvent::Restored { at_ms, .. } => Some(*at_ms),
             HistoryEvent::Restarted { .. } => None,
         }
     }
@@ -206,7 +227,10 @@ impl HistoryEvent {
             | HistoryEvent::Healed { at_ms, .. }
             | HistoryEvent::PutBack { at_ms, .. }
             | HistoryEvent::FaultBegan { at_ms, .. }
-            | HistoryEvent::FaultEnded { at_ms, .. } => *at_ms = now_ms,
+            | HistoryEvent::FaultEnded { at_ms, .. }
+            | HistoryEvent::RegionAdded { at_ms, .. }
+            | HistoryEvent::Reset { at_ms }
+            | HistoryEvent::Restored { at_ms, .. } => *at_ms = now_ms,
             HistoryEvent::Restarted { .. } => {}
         }
     }
@@ -230,7 +254,10 @@ impl HistoryEvent {
             | HistoryEvent::Fail { .. }
             | HistoryEvent::Unknown { .. }
             | HistoryEvent::Applied { .. }
-            | HistoryEvent::FaultEnded { .. } => (None, None),
+            | HistoryEvent::FaultEnded { .. }
+            | HistoryEvent::RegionAdded { .. }
+            | HistoryEvent::Reset { .. }
+            | HistoryEvent::Restored { .. } => (None, None),
         };
         one.into_iter().chain(other)
     }
@@ -250,7 +277,20 @@ impl HistoryEvent {
             | HistoryEvent::Restarted { .. }
             | HistoryEvent::PutBack { .. }
             | HistoryEvent::FaultBegan { .. }
-            | HistoryEvent::FaultEnded { .. } => None,
+            | HistoryEvent::FaultEnded { .. }
+            | HistoryEvent::RegionAdded { .. }
+            | HistoryEvent::Reset { .. }
+            | HistoryEvent::Restored { .. } => None,
         }
+    }
+
+    /// Whether a history file with this event needs format version 3.
+    pub fn needs_version_3(&self) -> bool {
+        matches!(
+            self,
+            HistoryEvent::RegionAdded { .. }
+                | HistoryEvent::Reset { .. }
+                | HistoryEvent::Restored { .. }
+        )
     }
 }

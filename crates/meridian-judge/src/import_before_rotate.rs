@@ -42,6 +42,24 @@ impl Promise for ImportBeforeRotate {
         self.switch(*region, last, key, context)
     }
 
+    fn restored(&mut self, seen: &HistoryEvent, context: &mut PromiseContext<'_>) {
+        let HistoryEvent::Saw { region, key, .. } = seen else {
+            return;
+        };
+        self.remember(*region, key);
+        for material in &key.materials {
+            if material.state.is_permanent() {
+                self.may_encrypt.insert((key.key, material.id));
+            }
+            // A replica may have deleted a material since it reported it.
+            let holders = key.reported.iter();
+            let holders = holders.filter(|(_, held)| held.contains(&material.id));
+            let registered = (key.key, material.id, material.registered);
+            let holders = holders.filter_map(|(name, _)| context.place(name));
+            self.held.extend(holders.map(|holder| (holder, registered)));
+        }
+    }
+
     fn outlives_put_back(&mut self, _: usize) -> bool {
         true
     }

@@ -28,7 +28,9 @@ use crate::never_backwards::NeverBackwards;
 use crate::one_id::OneId;
 use crate::one_primary::OnePrimary;
 use crate::sessions::Sessions;
-use crate::verdict::{Objection, Promise, PromiseContext, Timings, Verdict, Violation};
+use crate::verdict::{
+    CheckCounts, Objection, Promise, PromiseContext, Timings, Verdict, Violation,
+};
 
 /// The promise that only the simulator and the recorder can check: nodes of one region compute the
 /// same state from the same log.
@@ -47,6 +49,8 @@ pub struct Judge {
     /// The regions that the violation names.
     violated: Vec<usize>,
     now_ms: i64,
+    /// How many of the next events describe a restored state.
+    restoring: usize,
     /// All events so far, if the history is to be kept.
     kept: Option<Vec<HistoryEvent>>,
 }
@@ -54,25 +58,7 @@ pub struct Judge {
 impl Judge {
     /// A judge of these regions.
     pub fn new(regions: Vec<RegionName>) -> Judge {
-        let promises: Vec<Box<dyn Promise>> = vec![
-            Box::new(OnePrimary::default()),
-            Box::new(Acknowledged::default()),
-            Box::new(NeverBackwards::default()),
-            Box::new(ImportBeforeRotate::default()),
-            Box::new(Decryptable::default()),
-            Box::new(BytesStayHome::default()),
-            Box::new(MixedWindow::default()),
-            Box::new(BoundedTime::default()),
-            Box::new(AmbiguousReplica::default()),
-            Box::new(Convergence),
-            Box::new(Independence::default()),
-            Box::new(Materials::default()),
-            Box::new(OneId::default()),
-            Box::new(KeyStates),
-            Box::new(Sessions::default()),
-            Box::new(Freshness::default()),
-            Box::new(Consistency::default()),
-        ];
+        let promises = all_promises();
         // A promise that was never checked is not kept: it shows as zero.
         let checked = promises.iter().map(|it| (it.name(), 0)).collect();
         Judge {
@@ -88,6 +74,7 @@ impl Judge {
             },
             violated: Vec::new(),
             now_ms: 0,
+            restoring: 0,
             kept: None,
         }
     }
@@ -136,6 +123,14 @@ impl Judge {
         if let Some(kept) = &mut self.kept {
             kept.push(seen.clone());
         }
+        if self.restoring > 0
+            && let HistoryEvent::Saw { region, key, .. } = seen
+        {
+            self.restoring -= 1;
+            self.keys.insert((key.key, *region), key.clone());
+            return self.restore(seen);
+        }
+        self.restoring = 0;
         self.disturbances.see(seen);
         if let HistoryEvent::PutBack { region, .. } = seen {
             self.promises.retain_mut(|it| it.outlives_put_back(*region));
@@ -180,7 +175,39 @@ impl Judge {
             HistoryEvent::Gone { region, key, .. } => {
                 self.keys.remove(&(*key, *region));
             }
+            HistoryEvent::RegionAdded { name, .. } if !self.regions.contains(name) => {
+                self.regions.push(name.clone());
+            }
+            HistoryEvent::Reset { .. } => self.reset(),
+            HistoryEvent::Restored { keys, .. } => self.restoring = *keys,
             _ => {}
+        }
+    }
+
+    /// Forgets everything but the regions, the counts and the timings.
+    fn reset(&mut self) {
+        self.promises = all_promises();
+        // `look_only_at` has removed the counts of the promises that are left out.
+        let checked = &self.verdict.checked;
+        self.promises.retain(|it| checked.contains_key(it.name()));
+        self.open.clear();
+        self.keys.clear();
+        self.disturbances = Disturbances::default();
+    }
+
+    /// Shows every promise a key that a region starts with. This does not count as a check.
+    fn restore(&mut self, seen: &HistoryEvent) {
+        let mut context = PromiseContext {
+            checked: &mut CheckCounts::new(),
+            timings: &mut Timings::default(),
+            regions: &self.regions,
+            disturbances: &self.disturbances,
+            open: &self.open,
+            keys: &self.keys,
+            now_ms: self.now_ms,
+        };
+        for promise in &mut self.promises {
+            promise.restored(seen, &mut context);
         }
     }
 
@@ -252,4 +279,26 @@ impl Judge {
     pub fn restarted(&mut self, region: usize, node: usize) {
         self.see(&HistoryEvent::Restarted { region, node });
     }
+}
+
+fn all_promises() -> Vec<Box<dyn Promise>> {
+    vec![
+        Box::new(OnePrimary::default()),
+        Box::new(Acknowledged::default()),
+        Box::new(NeverBackwards::default()),
+        Box::new(ImportBeforeRotate::default()),
+        Box::new(Decryptable::default()),
+        Box::new(BytesStayHome::default()),
+        Box::new(MixedWindow::default()),
+        Box::new(BoundedTime::default()),
+        Box::new(AmbiguousReplica::default()),
+        Box::new(Convergence),
+        Box::new(Independence::default()),
+        Box::new(Materials::default()),
+        Box::new(OneId::default()),
+        Box::new(KeyStates),
+        Box::new(Sessions::default()),
+        Box::new(Freshness::default()),
+        Box::new(Consistency::default()),
+    ]
 }

@@ -23,6 +23,7 @@ mod bounded_time;
 mod bytes_stay_home;
 mod call_set;
 mod causes;
+mod concat;
 mod consistency;
 mod convergence;
 mod decryptable;

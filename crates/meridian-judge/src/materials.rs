@@ -57,6 +57,15 @@ impl Promise for Materials {
         }
         counted_once(key, last).map_err(|what| format!("at {here}, {what}").into())
     }
+
+    fn restored(&mut self, seen: &HistoryEvent, _: &mut PromiseContext<'_>) {
+        let HistoryEvent::Saw { key, .. } = seen else {
+            return;
+        };
+        let materials = key.materials.iter();
+        self.registered
+            .extend(materials.map(|it| (key.key, it.id, it.registered)));
+    }
 }
 
 fn counted_once(key: &KeySnapshot, last: Option<&KeySnapshot>) -> Result<(), String> {

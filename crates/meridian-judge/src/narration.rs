@@ -33,6 +33,7 @@ impl<'a> Narration<'a> {
                 HistoryEvent::Gone { region, key, .. } => {
                     last.remove(&(*region, *key));
                 }
+                HistoryEvent::Reset { .. } => last.clear(),
                 HistoryEvent::Invoke(invoked) => {
                     calls.insert(invoked.call, invoked);
                 }
@@ -88,6 +89,9 @@ impl<'a> Narration<'a> {
                 format!("{kind} begins: {}", flat(fault))
             }
             HistoryEvent::FaultEnded { id, .. } => format!("fault {id} ends"),
+            HistoryEvent::RegionAdded { name, .. } => format!("{name} starts"),
+            HistoryEvent::Reset { .. } => "the cluster is reset".into(),
+            HistoryEvent::Restored { .. } => "the regions start from a saved state".into(),
         }
     }
 

@@ -1,7 +1,10 @@
-//! A history as a file: JSON lines, the first of which names the format, its
-//! version and the regions. A durable format: golden bytes are under test. A
-//! type of line may be added without a new version, because every older file
-//! still reads as it did.
+//! A history as a file: JSON lines, the first of which names the format, its version and the
+//! regions at the start. A durable format: golden bytes are under test.
+//!
+//! Version 3 adds the lines `region_added`, `reset` and `restored`. A history without them is
+//! written as version 1, which earlier releases read.
+
+use std::io::{self, BufRead};
 
 use meridian_kms::RegionName;
 use serde::{Deserialize, Serialize};
@@ -9,8 +12,11 @@ use serde::{Deserialize, Serialize};
 use crate::history::HistoryEvent;
 use crate::{Judge, Verdict};
 
-/// The version that is written.
+/// The version of a history in which no event [needs version 3](HistoryEvent::needs_version_3).
 pub const VERSION: u32 = 1;
+
+/// The version of all other histories.
+pub const VERSION_3: u32 = 3;
 
 /// The name that the first line begins with.
 const FORMAT: &str = "meridian history";
@@ -26,7 +32,7 @@ struct Header {
 /// The events of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct History {
-    /// The regions, in the order in which the lines count them.
+    /// All regions, including those added later, in the order in which the lines count them.
     pub regions: Vec<RegionName>,
     /// Everything that was seen, in order.
     pub seen: Vec<HistoryEvent>,
@@ -39,7 +45,7 @@ pub enum HistoryError {
     #[error("not a history: its first line does not name the format")]
     NoHeader,
     /// Written by a later release.
-    #[error("history version {0} is not known; this release reads version {VERSION}")]
+    #[error("history version {0} is not known; this release reads versions 1 and 3")]
     Version(u32),
     /// A line that says nothing.
     #[error("line {line} of the history: {error}")]
@@ -55,12 +61,124 @@ pub enum HistoryError {
         /// Counted from 1.
         line: usize,
     },
+    /// The file cannot be read.
+    #[error("reading the history: {0}")]
+    Io(#[from] io::Error),
+}
+
+/// Reads a history one event at a time. A last line that was cut off, because the writer was killed,
+/// is left out.
+pub struct Reader<R> {
+    input: R,
+    regions: Vec<RegionName>,
+    buffer: Vec<u8>,
+    /// The number of the last line read, counted from 1.
+    line: usize,
+}
+
+impl<R: BufRead> Reader<R> {
+    /// Reads the first line.
+    ///
+    /// # Errors
+    /// It is not the header of a history, or has an unknown version.
+    pub fn new(mut input: R) -> Result<Reader<R>, HistoryError> {
+        let mut buffer = Vec::new();
+        input.read_until(b'\n', &mut buffer)?;
+        Ok(Reader {
+            regions: read_header(&buffer)?.regions,
+            input,
+            buffer,
+            line: 1,
+        })
+    }
+
+    /// The regions of the header, and those that the events read so far have added.
+    pub fn regions(&self) -> &[RegionName] {
+        &self.regions
+    }
+
+    fn read_event(&mut self) -> Result<Option<HistoryEvent>, HistoryError> {
+        self.buffer.clear();
+        self.input.read_until(b'\n', &mut self.buffer)?;
+        self.line += 1;
+        let line = self.line;
+        let event = match parse(&self.buffer) {
+            Ok(event) => event,
+            Err(_) if !self.buffer.ends_with(b"\n") => return Ok(None),
+            Err(error) => return Err(HistoryError::Line { line, error }),
+        };
+        if let HistoryEvent::RegionAdded { name, .. } = &event
+            && !self.regions.contains(name)
+        {
+            self.regions.push(name.clone());
+        }
+        if event.regions().any(|region| region >= self.regions.len()) {
+            return Err(HistoryError::Region { line });
+        }
+        Ok(Some(event))
+    }
+}
+
+impl<R: BufRead> Iterator for Reader<R> {
+    type Item = Result<HistoryEvent, HistoryError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.read_event().transpose()
+    }
+}
+
+// The two parsers are not generic, so that they are compiled and optimized in this crate.
+fn parse(line: &[u8]) -> serde_json::Result<HistoryEvent> {
+    serde_json::from_slice(line.trim_ascii_end())
+}
+
+fn read_header(line: &[u8]) -> Result<Header, HistoryError> {
+    let value: serde_json::Value =
+        serde_json::from_slice(line).map_err(|_| HistoryError::NoHeader)?;
+    if value["format"] != FORMAT {
+        return Err(HistoryError::NoHeader);
+    }
+    let version = value["version"].as_u64().unwrap_or_default();
+    match u32::try_from(version).unwrap_or(u32::MAX) {
+        VERSION | VERSION_3 => serde_json::from_value(value).map_err(|_| HistoryError::NoHeader),
+        other => Err(HistoryError::Version(other)),
+    }
+}
+
+/// Judges a history without holding its events in memory, and counts them. `open` is called a
+/// second time only to find the causes of a violation.
+///
+/// # Errors
+/// The history cannot be opened or read.
+pub fn judge_stream<R: BufRead>(
+    open: impl Fn() -> io::Result<R>,
+) -> Result<(Verdict, usize), HistoryError> {
+    let reader = Reader::new(open()?)?;
+    let mut judge = Judge::new(reader.regions().to_vec());
+    let (mut events, mut judged) = (0, 0);
+    for event in reader {
+        let event = event?;
+        events += 1;
+        if !judge.has_objected() {
+            judge.see(&event);
+            judged += 1;
+        }
+    }
+    if judge.has_objected() {
+        let past: Result<Vec<_>, _> = Reader::new(open()?)?.take(judged).collect();
+        judge.find_causes(&past?);
+    }
+    Ok((judge.close().0, events))
 }
 
 impl History {
     /// The text of the file.
     pub fn write(&self) -> String {
-        let mut text = header(&self.regions);
+        let version = match self.seen.iter().any(HistoryEvent::needs_version_3) {
+            true => VERSION_3,
+            false => VERSION,
+        };
+        let mut text = header(self.first_regions(), version);
         for seen in &self.seen {
             text += &line(seen);
         }
@@ -73,39 +191,26 @@ impl History {
     /// # Errors
     /// [`HistoryError`], with the line where it is one line's fault.
     pub fn read(text: &str) -> Result<History, HistoryError> {
-        let is_torn = !text.ends_with('\n');
-        let mut lines = text.lines().enumerate().peekable();
-        let (_, first) = lines.next().ok_or(HistoryError::NoHeader)?;
-        let value: serde_json::Value =
-            serde_json::from_str(first).map_err(|_| HistoryError::NoHeader)?;
-        if value["format"] != FORMAT {
-            return Err(HistoryError::NoHeader);
-        }
-        let version = value["version"].as_u64().unwrap_or_default();
-        if version != u64::from(VERSION) {
-            return Err(HistoryError::Version(
-                u32::try_from(version).unwrap_or(u32::MAX),
-            ));
-        }
-        let header: Header = serde_json::from_value(value).map_err(|_| HistoryError::NoHeader)?;
-        let known = header.regions.len();
-        let mut seen = Vec::new();
-        while let Some((index, text)) = lines.next() {
-            let line = index + 1;
-            let it: HistoryEvent = match serde_json::from_str(text) {
-                Ok(it) => it,
-                Err(_) if is_torn && lines.peek().is_none() => break,
-                Err(error) => return Err(HistoryError::Line { line, error }),
-            };
-            if it.regions().any(|region| region >= known) {
-                return Err(HistoryError::Region { line });
-            }
-            seen.push(it);
-        }
+        let mut reader = Reader::new(text.as_bytes())?;
+        let seen = reader.by_ref().collect::<Result<_, _>>()?;
         Ok(History {
-            regions: header.regions,
+            regions: reader.regions,
             seen,
         })
+    }
+
+    /// The regions at the start: those that no event adds.
+    fn first_regions(&self) -> &[RegionName] {
+        let mut regions = self.regions.as_slice();
+        for event in self.seen.iter().rev() {
+            if let HistoryEvent::RegionAdded { name, .. } = event
+                && let Some((last, others)) = regions.split_last()
+                && last == name
+            {
+                regions = others;
+            }
+        }
+        regions
     }
 
     /// When the last thing was seen, in milliseconds since it began.
@@ -115,7 +220,7 @@ impl History {
     }
 
     pub fn judge(&self) -> Verdict {
-        let mut judge = Judge::new(self.regions.clone());
+        let mut judge = Judge::new(self.first_regions().to_vec());
         for (index, seen) in self.seen.iter().enumerate() {
             judge.see(seen);
             if judge.has_objected() {
@@ -128,10 +233,10 @@ impl History {
 }
 
 /// The first line of a history of these regions, with its line break.
-pub fn header(regions: &[RegionName]) -> String {
+pub fn header(regions: &[RegionName], version: u32) -> String {
     line(&Header {
         format: FORMAT.into(),
-        version: VERSION,
+        version,
         regions: regions.to_vec(),
     })
 }

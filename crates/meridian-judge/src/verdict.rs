@@ -149,6 +149,12 @@ pub(crate) trait Promise: Copied {
         context: &mut PromiseContext<'_>,
     ) -> CheckResult;
 
+    /// Takes a `Saw` event for a key that a region starts with. How the key got into this state is
+    /// not in the history, so it is not checked.
+    fn restored(&mut self, seen: &HistoryEvent, context: &mut PromiseContext<'_>) {
+        let _ = self.see(seen, None, context);
+    }
+
     /// A region has come back in an earlier state, so what is remembered of it counts no more.
     /// Whether the promise holds all the same; one about what clients have been told cannot.
     fn outlives_put_back(&mut self, _region: usize) -> bool {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use meridian_crypto::MaterialId;
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
+use meridian_judge::record::judge_stream;
 use meridian_judge::{History, Violation};
 use meridian_kms::MaterialState;
 use meridian_kms::Version;
@@ -180,4 +181,114 @@ fn a_ciphertext_of_which_nothing_is_known_may_be_refused() {
     assert_eq!(refused(None), None);
     let known = Some(("text".into(), OLD));
     assert_eq!(refused(known), Some("R2 decryptable everywhere"));
+}
+
+fn history(regions: &[&str], seen: Vec<HistoryEvent>) -> History {
+    let regions = regions.iter().map(|it| it.parse().expect("a region"));
+    let regions = regions.collect();
+    History { regions, seen }
+}
+
+#[test]
+fn after_a_reset_the_judge_starts_afresh_and_counts_on() {
+    let (newer, older) = (saw(&[OLD, NEW]), saw(&[OLD]));
+    let backwards = vec![newer.clone(), older.clone()];
+    assert_eq!(broken(backwards), Some("R3 never backwards"));
+    let reset = HistoryEvent::Reset { at_ms: 0 };
+    let verdict = history(&["us-east-1"], vec![newer, reset, older]).judge();
+    assert_eq!(verdict.violation, None);
+    assert_eq!(verdict.checked["R3 never backwards"], 2);
+}
+
+#[test]
+fn a_reset_hides_no_violation_and_a_stream_finds_the_same_causes() {
+    let seen = vec![
+        saw(&[OLD]),
+        HistoryEvent::Reset { at_ms: 0 },
+        saw(&[OLD]),
+        invoke(1, Operation::DescribeKey),
+        described(1, "never set"),
+        HistoryEvent::Reset { at_ms: 0 },
+        healed(),
+    ];
+    let history = history(&["us-east-1"], seen);
+    let (text, verdict) = (history.write(), history.judge());
+    let violation = verdict.violation.as_ref().unwrap();
+    assert_eq!(violation.promise, "linearizable per key");
+    let lines: Vec<usize> = violation.causes.iter().map(|it| it.line).collect();
+    assert_eq!(lines, [4, 7]);
+    assert_eq!(judge_stream(|| Ok(text.as_bytes())).unwrap(), (verdict, 7));
+}
+
+#[test]
+fn a_restored_key_is_judged_from_the_state_that_it_has() {
+    let HistoryEvent::Saw { key, .. } = saw(&[OLD, NEW]) else {
+        unreachable!()
+    };
+    let disabled_replica = HistoryEvent::Saw {
+        at_ms: 0,
+        region: 0,
+        key: Arc::new(KeySnapshot {
+            author: false,
+            enabled: false,
+            state: KeyState::Disabled,
+            ..KeySnapshot::clone(&key)
+        }),
+    };
+    assert!(broken(vec![disabled_replica.clone()]).is_some());
+    let described_as = |state: &str| {
+        broken(vec![
+            HistoryEvent::Restored { at_ms: 0, keys: 1 },
+            disabled_replica.clone(),
+            invoke(1, Operation::DescribeKey),
+            HistoryEvent::Ok(Returned {
+                call: 1,
+                state: Some(state.into()),
+                description: Some(key.description.clone()),
+                ..Returned::default()
+            }),
+            HistoryEvent::Reset { at_ms: 0 },
+        ])
+    };
+    assert_eq!(described_as("Disabled"), None);
+    assert_eq!(described_as("Enabled"), Some("linearizable per key"));
+}
+
+#[test]
+fn version_3_is_read_and_written_as_ever() {
+    let text = r#"{"format":"meridian history","version":3,"regions":["us-east-1"]}
+{"type":"region_added","at_ms":1,"name":"eu-west-1"}
+{"type":"restarted","region":1,"node":0}
+{"type":"reset","at_ms":2}
+{"type":"restored","at_ms":3,"keys":0}
+"#;
+    let read = History::read(text).unwrap();
+    assert_eq!(
+        read,
+        history(&["us-east-1", "eu-west-1"], read.seen.clone())
+    );
+    assert_eq!(read.write(), text);
+}
+
+#[test]
+fn joined_histories_share_regions_and_continue_calls_and_times() {
+    let call = |at_ms, call, region| {
+        let HistoryEvent::Invoke(invoked) = invoke(call, Operation::Encrypt) else {
+            unreachable!()
+        };
+        HistoryEvent::Invoke(Invoked {
+            at_ms,
+            region,
+            ..invoked
+        })
+    };
+    let first = history(&["us-east-1"], vec![call(10, 1, 0)]);
+    let second = history(
+        &["eu-west-1", "us-east-1"],
+        vec![call(1, 1, 0), call(2, 2, 1)],
+    );
+    let reset = HistoryEvent::Reset { at_ms: 10 };
+    let seen = vec![call(10, 1, 0), reset, call(11, 3, 1), call(12, 4, 0)];
+    let joined = History::concat(vec![first, second]);
+    assert_eq!(joined, history(&["us-east-1", "eu-west-1"], seen));
 }

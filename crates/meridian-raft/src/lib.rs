@@ -20,6 +20,7 @@ mod failure;
 mod group;
 mod import;
 mod inbox;
+mod initial_state;
 mod log_store;
 mod machine;
 mod membership;

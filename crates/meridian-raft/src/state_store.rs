@@ -61,6 +61,9 @@ enum Job {
         newer: Arc<Snapshot>,
         ended: oneshot::Sender<io::Result<()>>,
     },
+    Forget {
+        tree: String,
+    },
 }
 
 /// What a tree holds, once this process has read or written it.
@@ -125,6 +128,14 @@ impl StateStore {
         // If the database is closed, so is the channel.
         let _ = self.0.send(Job::Load { tree, read, found });
         Loading(loading)
+    }
+
+    /// Drops the state of a group whose logs are replaced. The new logs repeat the IDs of the old
+    /// entries, so the old state would look like one of theirs.
+    pub(crate) fn forget(&self, tree: &str) {
+        let tree = tree.to_owned();
+        // A closed database gives no state to anybody.
+        let _ = self.0.send(Job::Forget { tree });
     }
 
     /// Puts a state in the place of the one saved before, unless that is as new. It is of the group
@@ -206,6 +217,13 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
                 let mut saved = lock(&known);
                 let result = save(&db, &tree, life, saved.take(), newer);
                 let _ = ended.send(result.map(|newer| *saved = Some(newer)));
+            }
+            Job::Forget { tree } => {
+                trees.remove(&tree);
+                // If this fails, the tree still names only the old logs, and is not used.
+                if let Err(error) = db.open_tree(&tree).and_then(|it| it.clear()) {
+                    tracing::warn!(%error, tree, "removing a state");
+                }
             }
         }
     }

@@ -32,6 +32,7 @@ use crate::serving::view::View;
 use crate::serving::wrapping_keys::WrappingKeys;
 use crate::serving::xks_proxies::XksProxies;
 use crate::start::access::Principals;
+use crate::start::region_states::RegionStates;
 use crate::start::seeding::Seeding;
 
 /// How long to wait for another node's answer before asking again, perhaps another leader.
@@ -52,6 +53,8 @@ pub struct Core {
     pub status: watch::Receiver<Status>,
     /// What reads see.
     pub view: View,
+    /// The newest state of every region in this process.
+    pub states: Arc<RegionStates>,
     /// The region's secrets.
     pub vault: Vault,
     /// Where the other nodes are.
@@ -280,10 +283,11 @@ impl Core {
     /// Waits until this node has applied the log up to there.
     pub async fn wait_applied(&self, index: u64, timeout: Duration) -> bool {
         let applied = self.group.wait_applied(index, timeout).await;
-        if applied && index > 0 {
+        if applied && index > 0 && !self.has_caught_up() {
             // The leader named this index after the start, so everything that this node showed
             // before is older.
             self.caught_up.store(true, Ordering::Release);
+            self.states.has_caught_up(&self.region);
         }
         applied
     }

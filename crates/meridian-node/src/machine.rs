@@ -11,11 +11,14 @@ use tokio::sync::watch;
 
 use crate::audit::audit_log::AuditLog;
 use crate::recorder::Recorder;
+use crate::start::generation::Generation;
+use crate::start::region_states::RegionStates;
 
 /// Applies committed entries and publishes each new value of the region.
 pub struct RegionMachine {
     region: Region,
     view: watch::Sender<Arc<Region>>,
+    states: Arc<RegionStates>,
     recorder: Option<(Arc<Recorder>, usize)>,
     audit: Option<Arc<AuditLog>>,
 }
@@ -25,17 +28,19 @@ impl RegionMachine {
     /// gets every new state.
     pub fn new(
         region: Region,
-        recorder: Option<Arc<Recorder>>,
+        generation: &Generation,
         audit: Option<Arc<AuditLog>>,
     ) -> (RegionMachine, watch::Receiver<Arc<Region>>) {
         let (view, published) = watch::channel(Arc::new(region.clone()));
-        let recorder = recorder.map(|recorder| {
+        generation.states.add(&published.borrow());
+        let recorder = generation.recorder.clone().map(|recorder| {
             let place = recorder.place(region.name());
             (recorder, place)
         });
         let machine = RegionMachine {
             region,
             view,
+            states: generation.states.clone(),
             recorder,
             audit,
         };
@@ -43,7 +48,9 @@ impl RegionMachine {
     }
 
     fn publish(&self) {
-        self.view.send_replace(Arc::new(self.region.clone()));
+        let region = Arc::new(self.region.clone());
+        self.states.update(&region);
+        self.view.send_replace(region);
     }
 }
 
@@ -104,7 +111,7 @@ fn warn_of_put_back(region: &Region) {
 }
 
 /// A region at one moment.
-pub struct RegionState(Region);
+pub struct RegionState(pub Region);
 
 impl State for RegionState {
     fn changed_records(

@@ -23,16 +23,19 @@ mod open_call;
 mod part;
 mod proposals;
 pub mod request_facts;
+mod resets;
 pub mod verdict;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, Weak};
 
 use bytes::Bytes;
+use meridian_chaos::Fault;
 use meridian_crypto::{ClusterSecret, Fingerprints, OsEntropy};
-use meridian_judge::History;
+use meridian_judge::Verdict;
 use meridian_judge::history::HistoryEvent;
+use meridian_judge::record::judge_stream;
 use meridian_kms::Fact;
 use meridian_kms::{AccountId, Caller, CommitResult, Region, RegionName};
 use tokio::sync::watch;
@@ -51,10 +54,11 @@ pub use merge::merge_parts;
 /// Writes the history of a cluster that runs in this process, or the part of it
 /// that one node sees.
 pub struct Recorder {
-    regions: Vec<RegionName>,
+    /// If `state` is locked too, it is locked first.
+    regions: RwLock<Vec<RegionName>>,
     /// The one node whose part it is.
     only: Option<(RegionName, u64)>,
-    fingerprints: Fingerprints,
+    fingerprints: Arc<Fingerprints>,
     state: Mutex<State>,
     nodes: Mutex<Vec<Weak<Core>>>,
     committed: watch::Sender<()>,
@@ -74,6 +78,8 @@ struct State {
     agreed: Vec<AgreedRegion>,
     proposals: Proposals,
     known_ciphertexts: KnownCiphertexts,
+    /// The faults that the history has as active, by their IDs.
+    faults: BTreeMap<String, Fault>,
 }
 
 impl Recorder {
@@ -85,7 +91,12 @@ impl Recorder {
     pub fn create(file: &Path, regions: &[RegionName]) -> std::io::Result<Recorder> {
         let fingerprints = Fingerprints::new(&mut OsEntropy);
         let journal = Journal::create(file, regions)?;
-        Ok(Recorder::new(journal, regions, None, fingerprints))
+        Ok(Recorder::new(
+            journal,
+            regions,
+            None,
+            Arc::new(fingerprints),
+        ))
     }
 
     /// Begins the part that a node sees which has its process to itself, in a
@@ -107,14 +118,19 @@ impl Recorder {
         let header = Header::new(regions, region, number(node));
         let journal = Journal::create_part(directory, &header)?;
         let fingerprints = Fingerprints::of_cluster(secret);
-        Ok(Recorder::new(journal, regions, only, fingerprints))
+        Ok(Recorder::new(
+            journal,
+            regions,
+            only,
+            Arc::new(fingerprints),
+        ))
     }
 
     fn new(
         journal: Journal,
         regions: &[RegionName],
         only: Option<(RegionName, u64)>,
-        fingerprints: Fingerprints,
+        fingerprints: Arc<Fingerprints>,
     ) -> Recorder {
         let agreed = regions.iter().map(|name| AgreedRegion::new(name.clone()));
         let state = State {
@@ -126,9 +142,10 @@ impl Recorder {
             agreed: agreed.collect(),
             proposals: Proposals::default(),
             known_ciphertexts: KnownCiphertexts::default(),
+            faults: BTreeMap::new(),
         };
         Recorder {
-            regions: regions.to_vec(),
+            regions: RwLock::new(regions.to_vec()),
             only,
             fingerprints,
             state: Mutex::new(state),
@@ -143,8 +160,23 @@ impl Recorder {
     }
 
     /// The regions, in the order in which the history counts them.
-    pub fn regions(&self) -> &[RegionName] {
-        &self.regions
+    fn regions(&self) -> RwLockReadGuard<'_, Vec<RegionName>> {
+        self.regions.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A region is about to start. Nothing happens if the history has it already.
+    pub fn add_region(&self, name: &RegionName) {
+        let mut state = self.state();
+        let mut regions = self.regions.write().unwrap_or_else(PoisonError::into_inner);
+        if regions.contains(name) {
+            return;
+        }
+        regions.push(name.clone());
+        state.agreed.push(AgreedRegion::new(name.clone()));
+        let (at_ms, name) = (state.journal.now_ms(), name.clone());
+        state
+            .journal
+            .write(&HistoryEvent::RegionAdded { at_ms, name });
     }
 
     /// The place of a region in the history.
@@ -152,7 +184,7 @@ impl Recorder {
     /// # Panics
     /// For a region of another cluster.
     pub fn place(&self, region: &RegionName) -> usize {
-        place(&self.regions, region)
+        place(&self.regions(), region)
     }
 
     /// A node runs from now on, for the first time or again.
@@ -284,7 +316,7 @@ impl Recorder {
         }
         let healed = HistoryEvent::Healed {
             at_ms: state.journal.now_ms(),
-            due: vec![0; self.regions.len()],
+            due: vec![0; state.agreed.len()],
         };
         state.journal.write(&healed);
         true
@@ -300,13 +332,13 @@ impl Recorder {
         self.state().known_ciphertexts.all()
     }
 
-    /// Everything that was written so far.
+    /// Judges everything that was written so far, and counts its events. Blocks on the disk.
     ///
     /// # Errors
     /// It could not be written, or cannot be read.
-    pub fn history(&self) -> anyhow::Result<History> {
+    pub fn judge(&self) -> anyhow::Result<(Verdict, usize)> {
         let written = self.state().journal.written()?;
-        Ok(History::read(&written.text()?)?)
+        Ok(judge_stream(|| written.open())?)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

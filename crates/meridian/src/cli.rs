@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use crate::commands::{
-    chaos, clock, demo, hunt, judge, key, node, replay, run, scenario, secrets, simulate, status,
-    test, up, verdict,
+    chaos, clock, demo, hunt, judge, key, node, replay, reset, run, scenario, secrets, simulate,
+    snapshot, status, test, up, verdict,
 };
 
 /// Where a client looks for a cluster when nobody says otherwise: the front
@@ -64,6 +64,10 @@ pub enum Command {
     Status(status::StatusArgs),
     /// Show the time of a running cluster, or move it forward
     Clock(clock::ClockArgs),
+    /// Return a running cluster to its seed: keys, principals, faults and clock
+    Reset(reset::ResetArgs),
+    /// Save a running cluster to a file that `up --from` and `test --from` start from
+    Snapshot(snapshot::SnapshotArgs),
     /// Watch Meridian at work, with every step explained and checked
     Demo(demo::DemoArgs),
     /// Run thousands of small clusters with faults, in virtual time, and check every promise
@@ -86,13 +90,15 @@ impl Command {
             Self::Chaos(args) => args.client.output,
             Self::Status(args) => args.client.output,
             Self::Clock(args) => args.client.output,
+            Self::Reset(args) => args.client.output,
+            Self::Snapshot(args) => args.client.output,
+            Self::Up(args) => args.output,
             Self::Simulate(args) => args.output,
             Self::Scenario(args) => args.output(),
             Self::Replay(args) => args.how.output,
             Self::Judge(args) => args.output,
             Self::Verdict(args) => args.client.output,
-            Self::Up(_)
-            | Self::Test(_)
+            Self::Test(_)
             | Self::Hunt(_)
             | Self::Run(_)
             | Self::Node(_)

@@ -8,10 +8,12 @@ pub mod judge;
 pub mod key;
 pub mod node;
 pub mod replay;
+pub mod reset;
 pub mod run;
 pub mod scenario;
 pub mod secrets;
 pub mod simulate;
+pub mod snapshot;
 pub mod status;
 pub mod test;
 pub mod up;
@@ -35,6 +37,8 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Chaos(args) => chaos::run(args).await,
         Command::Status(args) => status::run(args).await,
         Command::Clock(args) => clock::run(args).await,
+        Command::Reset(args) => reset::run(args).await,
+        Command::Snapshot(args) => snapshot::run(args).await,
         Command::Demo(args) => demo::run(args).await,
         Command::Judge(args) => judge::run(&args),
         Command::Scenario(args) => scenario::run(&args).await,

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use meridian_api::{Auditor, cloud_trail, event_bridge};
@@ -37,6 +38,8 @@ pub struct AuditLog {
     opened_ms: i64,
     /// The last entry of each region's Raft log whose events were written.
     told: Mutex<BTreeMap<RegionName, u64>>,
+    /// Tells the Raft logs after a reset from those before it. Zero until the first reset.
+    log_id: AtomicU64,
     files: Mutex<Files>,
     entries: broadcast::Sender<RegionEntry>,
 }
@@ -66,6 +69,7 @@ impl AuditLog {
         Ok(Some(Arc::new(AuditLog {
             opened_ms: machine_now_ms(),
             told: Mutex::default(),
+            log_id: AtomicU64::new(0),
             files: Mutex::new(files),
             entries: broadcast::Sender::new(BEHIND_MAX),
         })))
@@ -74,6 +78,12 @@ impl AuditLog {
     /// Follows what is written from now on.
     pub fn follow(&self) -> broadcast::Receiver<RegionEntry> {
         self.entries.subscribe()
+    }
+
+    /// The Raft logs start again, and repeat their indexes.
+    pub fn reset(&self) {
+        lock(&self.told).clear();
+        self.log_id.store(rand::random(), Ordering::Relaxed);
     }
 
     /// A node has applied an entry of its region's Raft log.
@@ -94,6 +104,7 @@ impl AuditLog {
             return;
         }
         *told = index;
+        let index = index.wrapping_add(self.log_id.load(Ordering::Relaxed));
         for (at, event) in events.iter().enumerate() {
             let record = cloud_trail::service_record(event, region, &id(region, index, at, 0));
             // If it fails, it waits, and so do all requests.

@@ -31,7 +31,9 @@ struct EffectCounts {
     turns: BTreeMap<String, u64>,
     /// How often each kind has had an effect.
     struck: BTreeMap<&'static str, u64>,
-    /// The same by the labels that an earlier release had.
+    /// The same before the last reset.
+    struck_before_reset: BTreeMap<&'static str, u64>,
+    /// As `struck`, by the labels that an earlier release had.
     struck_by_old_label: BTreeMap<String, u64>,
     /// How often each fault has had an effect, by its ID, since the last call of `take_strikes`.
     strikes: BTreeMap<String, u64>,
@@ -249,13 +251,29 @@ impl ActiveFaults {
         self.faults.borrow().clone()
     }
 
-    /// How often each kind has had an effect in this process.
-    pub fn struck(&self) -> BTreeMap<&'static str, u64> {
-        let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
-        tally.struck.clone()
+    /// Starts the counts of [`fired`](Self::fired) and of single faults at zero again.
+    pub fn reset_counts(&self) {
+        let struck = self.struck();
+        let mut tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
+        *tally = EffectCounts {
+            struck_before_reset: struck,
+            chance: tally.chance.take(),
+            ..EffectCounts::default()
+        };
     }
 
-    /// The same for `fired` and the metrics: a kind that was renamed is there under both labels.
+    /// How often each kind has had an effect in this process, across all resets.
+    pub fn struck(&self) -> BTreeMap<&'static str, u64> {
+        let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut struck = tally.struck_before_reset.clone();
+        for (kind, times) in &tally.struck {
+            *struck.entry(kind).or_default() += times;
+        }
+        struck
+    }
+
+    /// The same since the last reset, for `fired` and the metrics. A kind that was renamed is there
+    /// under both labels.
     pub fn fired(&self) -> BTreeMap<String, u64> {
         let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
         let mut fired = tally.struck_by_old_label.clone();

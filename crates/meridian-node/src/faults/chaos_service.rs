@@ -18,8 +18,9 @@ use crate::clock::machine_now_ms;
 use crate::faults::active_faults::ActiveFaults;
 use crate::peers::directory::{Directory, Places};
 use crate::peers::leaders::Leaders;
-use crate::recorder::Recorder;
 use crate::start::all_regions::AllRegions;
+use crate::start::founding::NewRegion;
+use crate::start::generation::CurrentGeneration;
 use crate::start::process::Process;
 
 /// How long to wait until a node has accepted the new faults.
@@ -43,8 +44,8 @@ pub struct ChaosService {
     pub faults: ActiveFaults,
     /// Whether faults may be injected and time may be moved.
     pub allowed: bool,
-    /// Who writes down what happens, if anybody does.
-    pub recorder: Option<Arc<Recorder>>,
+    /// Has the recorder, if a history is written.
+    pub generation: CurrentGeneration,
 }
 
 /// Takes over the faults that another process of the cluster obeys, if one
@@ -83,6 +84,7 @@ impl ChaosService {
     /// Changes the faults, and sends all of them to the nodes of other processes.
     async fn change<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> Result<T, Status> {
         self.check_allowed()?;
+        self.regions.ready().await;
         let (changed, faults) = self.faults.change(change);
         let message = node::v1::SetFaultsRequest {
             faults: faults.to_proto(machine_now_ms()),
@@ -110,7 +112,8 @@ impl ChaosService {
         Ok(changed)
     }
 
-    /// Makes a fault active; returns its ID.
+    /// Makes a fault active; returns its ID. A region of AWS that it names is started first, if the
+    /// cluster starts regions on first use.
     ///
     /// # Errors
     /// Chaos is not allowed, or the cluster cannot have this fault.
@@ -119,7 +122,11 @@ impl ChaosService {
             let nodes = it.nodes.iter().map(|node| node.id);
             (it.region.to_string(), nodes.collect())
         };
-        let nodes: Nodes = self.directory.all().iter().map(ids).collect();
+        let new_regions = self.new_regions(&fault);
+        let mut nodes: Nodes = self.directory.all().iter().map(ids).collect();
+        for (name, region) in &new_regions {
+            nodes.insert(name.clone(), region.node_ids().collect());
+        }
         let id = uuid::Uuid::new_v4().simple().to_string()[..8].to_owned();
         let fault = Fault::checked(fault, &nodes, id, machine_now_ms());
         let fault = fault.map_err(|error| Status::invalid_argument(error.to_string()))?;
@@ -127,6 +134,11 @@ impl ChaosService {
             let name = fault.kind().effect;
             let why = format!("only a simulated cluster can {name}: `meridian simulate`");
             return Err(Status::invalid_argument(why));
+        }
+        for (name, region) in &new_regions {
+            self.check_allowed()?;
+            let failed = |_| Status::internal(format!("{name} did not start; the log says why"));
+            region.found().await.map_err(failed)?;
         }
         let id = fault.id.clone();
         if let (At::Keys(keys), Effect::ExpireMaterial(())) = (&fault.at, &fault.effect) {
@@ -140,6 +152,16 @@ impl ChaosService {
         }
         self.change(|faults| faults.add(fault)).await?;
         Ok(id)
+    }
+
+    /// The regions that a fault names and that would start on first use.
+    fn new_regions(&self, fault: &v1::Fault) -> Vec<(String, NewRegion)> {
+        let Ok(fault) = Fault::from_proto(fault.clone(), String::new(), 0) else {
+            return Vec::new();
+        };
+        let ends = fault.link().into_iter().flat_map(|it| [&*it.from, &*it.to]);
+        let new = |name: &str| Some((name.into(), NewRegion::of(name, self.regions.founder())?));
+        ends.chain(fault.region()).filter_map(new).collect()
     }
 
     /// Ends one fault, and returns it if it was active.
@@ -198,13 +220,14 @@ impl ChaosService {
     /// # Errors
     /// Nobody records, or the history cannot be read.
     pub async fn verdict(&self, wait_ms: Option<u64>) -> Result<v1::Verdict, Status> {
-        let recorder = self.recorder.as_ref().ok_or_else(|| {
+        let recorder = self.generation.get().recorder;
+        let recorder = recorder.filter(|it| !it.is_part()).ok_or_else(|| {
             Status::failed_precondition(
                 "this cluster does not record: start it with `meridian up --record FILE`",
             )
         })?;
         let patience = wait_ms.map_or(REST_TIMEOUT, Duration::from_millis);
-        let verdict = crate::recorder::verdict::judge(recorder, &self.faults, patience).await;
+        let verdict = crate::recorder::verdict::judge(&recorder, &self.faults, patience).await;
         let verdict = verdict.map_err(|error| Status::internal(format!("{error:#}")))?;
         Ok(verdict.to_proto())
     }
@@ -335,6 +358,7 @@ impl Chaos for ChaosService {
         request: Request<v1::AdvanceClockRequest>,
     ) -> Result<Response<v1::AdvanceClockResponse>, Status> {
         self.check_allowed()?;
+        self.regions.ready().await;
         let v1::AdvanceClockRequest { seconds, region } = request.into_inner();
         let mut names = self.directory.names();
         if let Some(region) = region {

@@ -1,13 +1,16 @@
 //! The disk of a node with its faults injected.
 
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use meridian_chaos::Condition;
 use meridian_kms::RegionName;
 use meridian_raft::{DiskFaults, NodeId};
 
 use crate::faults::active_faults::ActiveFaults;
+
+/// How often a slow disk checks whether its fault has ended.
+const CHECK_EVERY: Duration = Duration::from_millis(20);
 
 /// A node's disk, as its faults have it.
 pub struct NodeDisk {
@@ -36,8 +39,16 @@ impl DiskFaults for NodeDisk {
         if condition.flush_fails {
             return Err(io::Error::other("a fault has the flush fail"));
         }
-        // The log's writer has a thread to itself.
-        std::thread::sleep(Duration::from_millis(condition.disk_delay_ms));
-        Ok(())
+        // The log's writer has a thread to itself. The delay ends with its fault, so that a reset
+        // does not have to wait for it.
+        let (began, mut delay_ms) = (Instant::now(), condition.disk_delay_ms);
+        loop {
+            let left = Duration::from_millis(delay_ms).saturating_sub(began.elapsed());
+            if left.is_zero() {
+                return Ok(());
+            }
+            std::thread::sleep(left.min(CHECK_EVERY));
+            delay_ms = delay_ms.min(self.condition().disk_delay_ms);
+        }
     }
 }

@@ -54,6 +54,11 @@ impl Metrics {
         nodes.push(Arc::downgrade(core));
     }
 
+    /// Starts the counts of requests at zero again, as a restart would.
+    pub fn reset_requests(&self) {
+        self.requests.clear();
+    }
+
     /// How many requests have ended until now, by region, operation and outcome.
     pub fn request_counts(&self) -> Vec<(String, &'static str, &'static str, u64)> {
         self.requests.counts()

@@ -91,6 +91,11 @@ impl RequestMetrics {
 }
 
 impl RequestMetrics {
+    pub(crate) fn clear(&self) {
+        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        known.clear();
+    }
+
     /// How many there were of each kind.
     pub(crate) fn counts(&self) -> Vec<(String, &'static str, &'static str, u64)> {
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);

@@ -1,7 +1,7 @@
 //! The addresses of all nodes of the cluster, and the connections to them.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::node_client::NodeClient;
@@ -47,9 +47,21 @@ pub struct Directory {
     home: RegionName,
     /// Some are founded while others run.
     regions: watch::Sender<Arc<Vec<Places>>>,
+    pub answering: Arc<Answering>,
+    connections: RwLock<Arc<Connections>>,
+}
+
+/// A network, and the channels that were opened on it.
+struct Connections {
     network: Arc<Network>,
-    pub answering: Answering,
     channels: Mutex<HashMap<String, Channel>>,
+}
+
+impl Connections {
+    fn new(network: Arc<Network>) -> Arc<Connections> {
+        let channels = Mutex::default();
+        Arc::new(Connections { network, channels })
+    }
 }
 
 impl Directory {
@@ -63,10 +75,30 @@ impl Directory {
                 .cloned()
                 .unwrap_or_else(|| GLOBAL.parse().expect("a region's name")),
             regions: watch::Sender::new(Arc::new(regions)),
-            network,
-            answering: Answering::default(),
-            channels: Mutex::new(HashMap::new()),
+            answering: Arc::default(),
+            connections: RwLock::new(Connections::new(network)),
         }
+    }
+
+    /// A directory of the same regions that stays on the current network.
+    pub fn pinned(&self) -> Directory {
+        Directory {
+            home: self.home.clone(),
+            regions: self.regions.clone(),
+            answering: self.answering.clone(),
+            connections: RwLock::new(self.connections()),
+        }
+    }
+
+    /// Moves to another network. Directories that were pinned before cannot reach it.
+    pub fn replace_network(&self, network: Arc<Network>) {
+        let connections = self.connections.write();
+        *connections.unwrap_or_else(PoisonError::into_inner) = Connections::new(network);
+    }
+
+    fn connections(&self) -> Arc<Connections> {
+        let connections = self.connections.read();
+        connections.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Another region begins.
@@ -128,20 +160,22 @@ impl Directory {
     }
 
     /// How the nodes reach each other.
-    pub fn network(&self) -> &Arc<Network> {
-        &self.network
+    pub fn network(&self) -> Arc<Network> {
+        self.connections().network.clone()
     }
 
     /// A client for the node at a peer address.
     pub fn client(&self, peer_address: &str) -> Result<NodeClient<Channel>, tonic::Status> {
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let connections = self.connections();
+        let channels = connections.channels.lock();
+        let mut channels = channels.unwrap_or_else(PoisonError::into_inner);
         let channel = match channels.get(peer_address) {
             Some(channel) => channel.clone(),
             None => {
                 let node = self.node_at(peer_address).ok_or_else(|| {
                     tonic::Status::invalid_argument(format!("no node is at {peer_address}"))
                 })?;
-                let channel = self.network.channel(node, peer_address);
+                let channel = connections.network.channel(node, peer_address);
                 channels.insert(peer_address.to_owned(), channel.clone());
                 channel
             }

@@ -28,9 +28,14 @@ pub enum EntryStatus {
 impl AgreedRegion {
     /// A region that has agreed on nothing yet.
     pub fn new(name: RegionName) -> AgreedRegion {
+        AgreedRegion::starting_from(Region::new(name))
+    }
+
+    /// A region whose log starts from this state.
+    pub fn starting_from(region: Region) -> AgreedRegion {
         AgreedRegion {
             index: 0,
-            region: Region::new(name),
+            region,
             entries: BTreeMap::new(),
         }
     }

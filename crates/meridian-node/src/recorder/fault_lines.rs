@@ -16,22 +16,18 @@ pub async fn follow(recorder: Arc<Recorder>, faults: ActiveFaults) {
     let mut written = BTreeMap::new();
     loop {
         faults.until(|set, now| active(set, now) != written).await;
-        let now = active(&faults.current(), machine_now_ms());
-        recorder.write_faults(&written, &now, &faults);
-        written = now;
+        written = recorder.write_faults(&faults);
     }
 }
 
 impl Recorder {
-    fn write_faults(
-        &self,
-        before: &BTreeMap<String, Fault>,
-        after: &BTreeMap<String, Fault>,
-        counted: &ActiveFaults,
-    ) {
+    /// Writes which faults have ended and begun since the last call. Returns the active ones.
+    pub fn write_faults(&self, counted: &ActiveFaults) -> BTreeMap<String, Fault> {
+        let after = active(&counted.current(), machine_now_ms());
         let mut state = self.state();
+        let before = std::mem::replace(&mut state.faults, after.clone());
         let at_ms = state.journal.now_ms();
-        for (id, fault) in before {
+        for (id, fault) in &before {
             if after.get(id) != Some(fault) {
                 let by_being_there = u64::from(self.writes_of(fault));
                 let struck = counted.take_strikes(id) + by_being_there;
@@ -40,12 +36,14 @@ impl Recorder {
                 state.journal.write(&ended);
             }
         }
-        for (id, fault) in after {
+        for (id, fault) in &after {
             if before.get(id) != Some(fault) {
-                let began = HistoryEvent::fault_began(at_ms, fault, fault.details(), &self.regions);
+                let began =
+                    HistoryEvent::fault_began(at_ms, fault, fault.details(), &self.regions());
                 state.journal.write(&began);
             }
         }
+        after
     }
 
     /// Does a fault strike a node, by being there, whose doings it writes down?

@@ -2,25 +2,27 @@
 //! more than a part of the last one.
 
 use std::fs::{File, OpenOptions};
-use std::io::{ErrorKind, Read, Write};
+use std::io::{BufReader, ErrorKind, Read, Seek, SeekFrom, Take, Write};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use anyhow::Context as _;
 use meridian_judge::history::HistoryEvent;
-use meridian_judge::record::{header, seen_line};
+use meridian_judge::record::{VERSION, VERSION_3, header, seen_line};
 use meridian_kms::RegionName;
 
 use crate::recorder::part::{Header, Note, header_line, note_line};
 
 /// A history while it is written.
 pub struct Journal {
-    file: File,
+    /// `None` once another journal has taken it over.
+    file: Option<File>,
     path: PathBuf,
     began: Instant,
     bytes: u64,
     /// One node writes what it knows, to be put together with what others write.
     is_part: bool,
+    /// Replaces the first line, which is as long, when the first event needs version 3.
+    header_3: Option<String>,
     /// Why the rest is missing.
     broken: Option<String>,
 }
@@ -37,7 +39,9 @@ impl Journal {
     /// # Errors
     /// It cannot be written, or holds something.
     pub fn create(path: &Path, regions: &[RegionName]) -> std::io::Result<Journal> {
-        Journal::begin(path, &header(regions), false)
+        let mut journal = Journal::begin(path, &header(regions, VERSION), false)?;
+        journal.header_3 = Some(header(regions, VERSION_3));
+        Ok(journal)
     }
 
     /// Begins a part in a file of its own in a directory.
@@ -51,20 +55,37 @@ impl Journal {
     }
 
     fn begin(path: &Path, first: &str, is_part: bool) -> std::io::Result<Journal> {
-        let mut file = OpenOptions::new().create(true).append(true).open(path)?;
+        let mut options = OpenOptions::new();
+        let mut file = options
+            .create(true)
+            .write(true)
+            .truncate(false)
+            .open(path)?;
         if file.metadata()?.len() > 0 {
             let why = "there is a history already: move it away, or name another file";
             return Err(std::io::Error::new(ErrorKind::AlreadyExists, why));
         }
         file.write_all(first.as_bytes())?;
         Ok(Journal {
-            file,
+            file: Some(file),
             path: path.to_owned(),
             began: Instant::now(),
             bytes: first.len() as u64,
             is_part,
+            header_3: None,
             broken: None,
         })
+    }
+
+    /// The journal that continues this one. What is written to this one from now on is discarded.
+    pub fn hand_over(&mut self) -> Journal {
+        Journal {
+            file: self.file.take(),
+            path: self.path.clone(),
+            header_3: self.header_3.take(),
+            broken: self.broken.clone(),
+            ..*self
+        }
     }
 
     /// Is it one node's part of a history?
@@ -79,6 +100,13 @@ impl Journal {
 
     /// One more thing was seen.
     pub fn write(&mut self, seen: &HistoryEvent) {
+        if let Some(header) = self.header_3.take_if(|_| seen.needs_version_3()) {
+            self.try_writing(|file| {
+                file.rewind()?;
+                file.write_all(header.as_bytes())?;
+                file.seek(SeekFrom::End(0)).map(drop)
+            });
+        }
         let line = match self.is_part {
             true => note_line(Note::Seen {
                 seen: Box::new(seen.clone()),
@@ -94,20 +122,24 @@ impl Journal {
         self.append(&note_line(note));
     }
 
+    fn append(&mut self, line: &str) {
+        if self.try_writing(|file| file.write_all(line.as_bytes())) {
+            self.bytes += line.len() as u64;
+        }
+    }
+
     /// After a failure nothing more is written, because a gap in the history would look like a
     /// broken promise.
-    fn append(&mut self, line: &str) {
-        if self.broken.is_some() {
-            return;
+    fn try_writing(&mut self, write: impl FnOnce(&mut File) -> std::io::Result<()>) -> bool {
+        let (Some(file), None) = (&mut self.file, &self.broken) else {
+            return false;
+        };
+        if let Err(error) = write(file) {
+            let file = self.path.display();
+            tracing::error!(%file, %error, "cannot write the history: it ends here");
+            self.broken = Some(error.to_string());
         }
-        match self.file.write_all(line.as_bytes()) {
-            Ok(()) => self.bytes += line.len() as u64,
-            Err(error) => {
-                let file = self.path.display();
-                tracing::error!(%file, %error, "cannot write the history: it ends here");
-                self.broken = Some(error.to_string());
-            }
-        }
+        self.broken.is_none()
     }
 
     /// What was written so far.
@@ -126,17 +158,14 @@ impl Journal {
 }
 
 impl FilePrefix {
-    /// The text.
+    /// Opens it for reading.
     ///
     /// # Errors
-    /// It cannot be read.
-    pub fn text(&self) -> anyhow::Result<String> {
-        let name = self.path.display();
-        let file = File::open(&self.path).with_context(|| format!("reading {name}"))?;
-        let mut text = String::new();
-        file.take(self.bytes)
-            .read_to_string(&mut text)
-            .with_context(|| format!("reading {name}"))?;
-        Ok(text)
+    /// The file cannot be opened.
+    pub fn open(&self) -> std::io::Result<BufReader<Take<File>>> {
+        let file = File::open(&self.path).map_err(|error| {
+            std::io::Error::new(error.kind(), format!("{}: {error}", self.path.display()))
+        })?;
+        Ok(BufReader::new(file.take(self.bytes)))
     }
 }

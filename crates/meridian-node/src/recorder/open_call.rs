@@ -97,7 +97,7 @@ impl Recorder {
             cut_off: is_cut_off(core),
             as_of_ms,
             manner: Some(manner),
-            ..Invoked::of(request, &self.regions)
+            ..Invoked::of(request, &self.regions())
         };
         state.journal.write(&HistoryEvent::Invoke(invoked));
         drop(state);
@@ -300,7 +300,7 @@ impl Recorder {
             region: self.place(region),
             invocation: caller.invocation.clone(),
             manner: Some(manner(request, &self.fingerprints)),
-            ..Invoked::of(request, &self.regions)
+            ..Invoked::of(request, &self.regions())
         };
         state.journal.write(&HistoryEvent::Invoke(invoked));
         state.journal.write(&HistoryEvent::Fail {

@@ -49,12 +49,7 @@ pub async fn judge(
     let not_healed_because = at_rest.is_err().then(|| why_not(faults));
     let (ciphertexts, left_out) = try_ciphertexts(recorder).await;
     let recorder = recorder.clone();
-    let judged = tokio::task::spawn_blocking(move || {
-        let history = recorder.history()?;
-        let judged = history.judge();
-        anyhow::Ok((history.seen.len(), judged))
-    });
-    let (seen, judged) = judged.await??;
+    let (judged, seen) = tokio::task::spawn_blocking(move || recorder.judge()).await??;
     Ok(Verdict {
         not_healed_because,
         ciphertexts,
@@ -95,8 +90,9 @@ fn why_not(faults: &ActiveFaults) -> String {
 /// and how many were not kept.
 async fn try_ciphertexts(recorder: &Recorder) -> (usize, u64) {
     let (ciphertexts, left_out) = recorder.ciphertexts();
+    let regions = recorder.regions().clone();
     for (blob, kept) in &ciphertexts {
-        for region in recorder.regions() {
+        for region in &regions {
             let Some(core) = recorder.nodes_of(region).into_iter().next() else {
                 continue;
             };

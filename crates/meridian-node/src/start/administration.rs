@@ -15,12 +15,13 @@ use crate::start::all_regions::AllRegions;
 const INJECT_FAULT: Option<&str> = Some("meridian:InjectFault");
 const ADVANCE_CLOCK: Option<&str> = Some("meridian:AdvanceClock");
 const READ_HISTORY: Option<&str> = Some("meridian:ReadHistory");
+const SAVE_SNAPSHOT: Option<&str> = Some("meridian:SaveSnapshot");
 /// Whoever is known may look at how the cluster is. Clients ask for its regions and its time.
 const LOOK: Option<&str> = None;
 
 /// Each operation with its right and the pages that do the same; a path that ends with `/` stands
 /// for all that begin so.
-const OPERATIONS: [(&str, Option<&str>, &[&str]); 15] = [
+const OPERATIONS: [(&str, Option<&str>, &[&str]); 18] = [
     (
         "AddFault",
         INJECT_FAULT,
@@ -37,7 +38,9 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 15] = [
     ),
     ("ClearFaults", INJECT_FAULT, &["DELETE /chaos/faults"]),
     ("SetProfile", INJECT_FAULT, &["PUT /chaos/profile/"]),
-    ("AdvanceClock", ADVANCE_CLOCK, &[]),
+    ("AdvanceClock", ADVANCE_CLOCK, &["POST /clock/advance"]),
+    ("Reset", INJECT_FAULT, &["POST /reset"]),
+    ("SaveSnapshot", SAVE_SNAPSHOT, &["POST /snapshot"]),
     ("GetVerdict", READ_HISTORY, &["POST /chaos/verdict"]),
     (
         "WatchAuditLog",
@@ -58,7 +61,8 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 15] = [
     ("PlayReplay", INJECT_FAULT, &["POST /replays/"]),
     ("StopReplay", INJECT_FAULT, &["DELETE /playing"]),
     ("WatchFaults", LOOK, &[]),
-    ("GetClock", LOOK, &[]),
+    ("GetClock", LOOK, &["GET /clock"]),
+    ("GetConvergence", LOOK, &["GET /convergence"]),
     ("ListRegions", LOOK, &["GET /regions"]),
 ];
 

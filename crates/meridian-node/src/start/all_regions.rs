@@ -7,24 +7,28 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, RwLockRea
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use meridian_api::{AuditContext, CallError, Cluster, Kms};
+use meridian_chaos::Staleness;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest};
-use meridian_kms::{Caller, RegionName, Request, Response, is_of_unknown_region};
+use meridian_kms::{Caller, PlanAnswers, RegionName, Request, Response, is_of_unknown_region};
 use meridian_proto::v1::KeySetState;
 use meridian_raft::NodeId;
+use meridian_serving::Views as _;
+use tokio::sync::watch;
 
 use crate::peers::directory::Directory;
 use crate::peers::forward::RemoteKms;
-use crate::recorder::Recorder;
+use crate::serving::client_call::ClientCall;
 use crate::serving::kms::NodeKms;
 use crate::start::bystander::{BeforeCall, WatchedRegion};
 use crate::start::config::NodeConfig;
 use crate::start::founding::{FounderSlot, NewRegion};
+use crate::start::generation::CurrentGeneration;
 
 pub struct AllRegions {
     here: RwLock<BTreeMap<RegionName, Arc<LocalRegion>>>,
     directory: Arc<Directory>,
     before_call: OnceLock<BeforeCall>,
-    recorder: Option<Arc<Recorder>>,
+    generation: CurrentGeneration,
     founder: FounderSlot,
 }
 
@@ -32,7 +36,9 @@ pub struct AllRegions {
 pub struct LocalRegion {
     name: RegionName,
     nodes: BTreeMap<NodeId, Mutex<Option<NodeKms>>>,
-    recorder: Option<Arc<Recorder>>,
+    /// False while the region starts or is reset. Calls wait until then.
+    is_ready: watch::Sender<bool>,
+    generation: CurrentGeneration,
     founder: FounderSlot,
 }
 
@@ -41,20 +47,22 @@ impl AllRegions {
     pub fn new(
         directory: Arc<Directory>,
         nodes: &[NodeConfig],
-        recorder: Option<&Arc<Recorder>>,
+        generation: &CurrentGeneration,
     ) -> AllRegions {
         let all = AllRegions {
             here: RwLock::default(),
             directory,
             before_call: OnceLock::new(),
-            recorder: recorder.cloned(),
+            generation: generation.clone(),
             founder: FounderSlot::default(),
         };
         all.add(nodes);
+        all.set_ready(true);
         all
     }
 
-    /// The process gets these nodes, which are all that it has of their regions.
+    /// The process gets these nodes, which are all that it has of their regions. Calls to these
+    /// regions wait for [`LocalRegion::set_ready`].
     pub fn add(&self, nodes: &[NodeConfig]) {
         let mut added: BTreeMap<&RegionName, BTreeMap<NodeId, _>> = BTreeMap::new();
         for node in nodes {
@@ -65,7 +73,8 @@ impl AllRegions {
             let region = LocalRegion {
                 name: name.clone(),
                 nodes,
-                recorder: self.recorder.clone(),
+                is_ready: watch::Sender::new(false),
+                generation: self.generation.clone(),
                 founder: self.founder.clone(),
             };
             (name.clone(), Arc::new(region))
@@ -77,7 +86,21 @@ impl AllRegions {
     /// A region that has not started is none.
     pub fn remove(&self, name: &RegionName) {
         let mut here = self.here.write().unwrap_or_else(PoisonError::into_inner);
-        here.remove(name);
+        if let Some(region) = here.remove(name) {
+            region.set_ready(true);
+        }
+    }
+
+    /// Makes calls to all regions wait, or lets them go on.
+    pub fn set_ready(&self, is_ready: bool) {
+        self.read().values().for_each(|it| it.set_ready(is_ready));
+    }
+
+    /// Waits until the cluster has its seed and no reset is under way.
+    pub async fn ready(&self) {
+        if let Some(home) = self.local(self.directory.home()) {
+            home.ready().await;
+        }
     }
 
     /// Where it stands who founds regions.
@@ -176,6 +199,28 @@ impl Cluster for AllRegions {
 }
 
 impl LocalRegion {
+    /// Makes calls wait, or lets them go on.
+    pub fn set_ready(&self, is_ready: bool) {
+        self.is_ready.send_replace(is_ready);
+    }
+
+    async fn ready(&self) {
+        // The sender lives as long as this value does.
+        let _ = self.is_ready.subscribe().wait_for(|it| *it).await;
+    }
+
+    /// Whether a ReplicateKey would be refused only because its region has not started. This has no
+    /// effect, and no history records it.
+    async fn lacks_region(&self, caller: &Caller, request: &Request) -> bool {
+        let Some(kms) = self.pick() else { return false };
+        if !kms.core().barrier().await {
+            return false;
+        }
+        let call = ClientCall::new(&kms, caller, request, Staleness::default());
+        let planned = call.plan_now(&kms.core().view.newest(), None, &PlanAnswers::default());
+        planned.is_err_and(|error| is_of_unknown_region(&error))
+    }
+
     /// The node that answers the next request: the leader if one is known, since then neither a
     /// write nor a strong read has to be handed on. Of two that lead, the one in the earlier term
     /// has been replaced and does not know it.
@@ -201,7 +246,7 @@ impl LocalRegion {
     ) -> BoxFuture<'static, Result<Response, CallError>> {
         match self.pick() {
             None => {
-                if let Some(recorder) = &self.recorder {
+                if let Some(recorder) = self.generation.get().recorder {
                     recorder.nobody_answers(&self.name, &caller, &request);
                 }
                 Box::pin(async { Err(CallError::NoLeader) })
@@ -219,17 +264,20 @@ impl LocalRegion {
 
 impl Kms for LocalRegion {
     fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        if !*self.is_ready.borrow() {
+            return Box::pin(async move {
+                self.ready().await;
+                self.call(caller, request).await
+            });
+        }
         if let Request::ReplicateKey(replicate) = &request
             && let Some(to) = &replicate.replica_region
             && let Some(region) = NewRegion::of(to, &self.founder)
         {
             return Box::pin(async move {
-                let refused = match self.begin(caller.clone(), request.clone()).await {
-                    Err(CallError::Kms(error)) if is_of_unknown_region(&error) => error,
-                    answer => return answer,
-                };
-                if region.found().await.is_err() {
-                    return Err(refused.into());
+                if self.lacks_region(&caller, &request).await {
+                    // If it does not start, the call is refused as one to an unknown region.
+                    let _ = region.found().await;
                 }
                 self.begin(caller, request).await
             });
@@ -242,10 +290,13 @@ impl Kms for LocalRegion {
         caller: Caller,
         request: QueryRequest,
     ) -> BoxFuture<'_, Result<String, IamError>> {
-        let Some(kms) = self.pick() else {
-            return Box::pin(async { Err(IamError::unavailable("the region is down")) });
-        };
-        Box::pin(async move { kms.query(caller, request).await })
+        Box::pin(async move {
+            self.ready().await;
+            match self.pick() {
+                Some(kms) => kms.query(caller, request).await,
+                None => Err(IamError::unavailable("the region is down")),
+            }
+        })
     }
 
     fn now_ms(&self) -> Option<i64> {

@@ -56,6 +56,17 @@ impl ClusterSecrets {
         ClusterSecrets::read(&cluster_secret_file(&directory), keys)
     }
 
+    /// These secrets, in memory only.
+    pub fn of(cluster: &ClusterSecret, roots: &[(RegionName, RootKey)]) -> ClusterSecrets {
+        let roots = roots
+            .iter()
+            .map(|(name, key)| (name.clone(), *key.as_bytes()));
+        ClusterSecrets {
+            cluster: *cluster.as_bytes(),
+            roots: RwLock::new(roots.collect()),
+        }
+    }
+
     /// Reads key files: the cluster's, and that of each region.
     ///
     /// # Errors

@@ -8,15 +8,13 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
-use meridian_api::{CallError, Kms};
-use meridian_chaos::Faults;
+use meridian_api::{CallError, Cluster as _, Kms};
 use meridian_kms::{Caller, RegionName, Request, Response};
 use meridian_proto::v1::KeySetState;
-use tokio::sync::Mutex;
 
-use crate::start::all_regions::LocalRegion;
 use crate::start::supervise::RunningNodes;
-use crate::start::up::{UpOptions, start_region};
+use crate::start::up::start_region;
+use crate::start::up_options::UpOptions;
 
 /// How long a region may take to find its first leader.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -63,23 +61,23 @@ const OF_AWS: [&str; 38] = [
     "us-west-2",
 ];
 
+/// Whether AWS has KMS in a region of this name.
+pub fn is_aws_region(name: &str) -> bool {
+    OF_AWS.contains(&name)
+}
+
 /// Who founds the regions of a process, if anybody does. It is gone when the cluster has stopped.
 pub type FounderSlot = Arc<OnceLock<Weak<Founder>>>;
 
 pub struct Founder {
     options: UpOptions,
     nodes: Arc<RunningNodes>,
-    one_at_a_time: Mutex<()>,
 }
 
 impl Founder {
     /// For a cluster that was started with these options.
     pub fn new(options: UpOptions, nodes: Arc<RunningNodes>) -> Arc<Founder> {
-        let founder = Arc::new(Founder {
-            options,
-            nodes,
-            one_at_a_time: Mutex::new(()),
-        });
+        let founder = Arc::new(Founder { options, nodes });
         let slot = founder.nodes.process.regions.founder();
         // A cluster has one.
         let _ = slot.set(Arc::downgrade(&founder));
@@ -87,19 +85,15 @@ impl Founder {
     }
 
     /// Founds a region unless it is there, and waits until it has a leader.
-    async fn found(&self, name: &RegionName) -> anyhow::Result<Arc<LocalRegion>> {
-        let one_at_a_time = self.one_at_a_time.lock().await;
+    async fn found(&self, name: &RegionName) -> anyhow::Result<Arc<dyn Kms>> {
+        let exclusive = self.nodes.exclusive.lock().await;
         let process = &self.nodes.process;
         let regions = &process.regions;
         if regions.local(name).is_none() {
             tracing::info!(region = %name, "a client calls a new region, which is founded");
-            let others = process.directory.names();
-            let others: Vec<String> = others.iter().map(ToString::to_string).collect();
             start_region(&self.options, &self.nodes, name).await?;
-            let joins = |faults: &mut Faults| faults.region_joins(name.as_str(), &others);
-            process.faults.change(joins);
         }
-        drop(one_at_a_time);
+        drop(exclusive);
         let region = regions.local(name).context("the region has just begun")?;
         let leads = async {
             while !region.pick().is_some_and(|kms| kms.core().is_leader()) {
@@ -108,7 +102,11 @@ impl Founder {
         };
         let led = tokio::time::timeout(LEADER_WITHIN, leads).await;
         led.context("the region has no leader yet")?;
-        Ok(region)
+        // As a front door sees it, so that a bystander sees the first call too.
+        let (_, kms) = regions
+            .region(name.as_str())
+            .context("the region is gone")?;
+        Ok(kms)
     }
 }
 
@@ -123,16 +121,21 @@ impl NewRegion {
     /// A region of AWS that is not there and could be founded.
     pub fn of(name: &str, founder: &FounderSlot) -> Option<NewRegion> {
         let founder = founder.get()?.upgrade()?;
-        let name: RegionName = OF_AWS.contains(&name).then(|| name.parse().ok())??;
+        let name: RegionName = is_aws_region(name).then(|| name.parse().ok())??;
         let is_new = founder.nodes.process.directory.nodes(&name).is_empty();
         is_new.then_some(NewRegion { name, founder })
+    }
+
+    /// The IDs that its nodes will have.
+    pub fn node_ids(&self) -> impl Iterator<Item = u64> {
+        1..=self.founder.options.nodes_per_region
     }
 
     /// Founds it.
     ///
     /// # Errors
     /// It does not start, or has no leader.
-    pub async fn found(&self) -> Result<Arc<LocalRegion>, CallError> {
+    pub async fn found(&self) -> Result<Arc<dyn Kms>, CallError> {
         let new = self.clone();
         // It goes on if the client does not wait.
         let founded = tokio::spawn(async move { new.founder.found(&new.name).await }).await;

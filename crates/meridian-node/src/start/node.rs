@@ -9,13 +9,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use meridian_api::{Arrivals, Cluster, Kms, Port, Scope};
+use meridian_api::Arrivals;
 use meridian_crypto::Vault;
-use meridian_kms::iam::IssuedKey;
-use meridian_kms::{CommitResult, Region, RegionName};
+use meridian_kms::{CommitResult, Region};
 use meridian_proto::node::v1::node_server::NodeServer;
 use meridian_raft::{Compaction, Group, GroupConfig, Memory};
-use tokio::net::TcpListener;
 use tokio::sync::{RwLock, watch};
 use tokio::task::JoinSet;
 
@@ -27,7 +25,6 @@ use crate::faults::faulty::{FaultyLinks, FaultyTransport};
 use crate::faults::node_disk::NodeDisk;
 use crate::machine::RegionMachine;
 use crate::peers::directory::MESSAGE_BYTES_MAX;
-use crate::peers::forward::RemoteKms;
 use crate::peers::links::GrpcLinks;
 use crate::peers::peer_server::PeerServer;
 use crate::peers::raft_transport::GrpcTransport;
@@ -36,6 +33,7 @@ use crate::serving::key_uses::KeyUses;
 use crate::serving::kms::NodeKms;
 use crate::serving::view::View;
 use crate::serving::xks_proxies::XksProxies;
+use crate::start::client_ports::{ClientPorts, Clients};
 use crate::start::config::{Fsync, NodeConfig};
 use crate::start::ownership::claim;
 use crate::start::port::{bind, serve};
@@ -47,7 +45,7 @@ const LEAVE_WITHIN: Duration = Duration::from_secs(3);
 
 /// The listeners of one node, bound before it starts.
 pub struct Listeners {
-    pub clients: TcpListener,
+    pub clients: Clients,
     pub peers: Arrivals,
 }
 
@@ -57,13 +55,13 @@ impl Listeners {
     /// # Errors
     /// One of them is taken.
     pub async fn bind(process: &Process, config: &NodeConfig) -> anyhow::Result<Listeners> {
-        let clients = bind(&config.listen).await?;
+        let clients = Clients::Bound(bind(&config.listen).await?);
         Listeners::beside(clients, process, config).await
     }
 
     /// The same where the port for clients is bound already.
     pub async fn beside(
-        clients: TcpListener,
+        clients: Clients,
         process: &Process,
         config: &NodeConfig,
     ) -> anyhow::Result<Listeners> {
@@ -78,43 +76,10 @@ pub struct RunningNode {
     kms: NodeKms,
     pub(crate) process: Process,
     tasks: JoinSet<()>,
-    /// Its ports for clients, and what closes them.
-    ports: JoinSet<()>,
-    closing: watch::Sender<bool>,
-    /// The same for its port for other nodes.
+    ports: ClientPorts,
+    /// Its port for other nodes, and what closes it.
     peers: JoinSet<()>,
     hanging_up: watch::Sender<bool>,
-}
-
-/// One region of one node: every request to its port goes to it.
-struct OneRegion(NodeKms);
-
-impl Cluster for OneRegion {
-    fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)> {
-        let own = &self.0.core().region;
-        (name == own.as_str()).then(|| (own.clone(), Arc::new(self.0.clone()) as _))
-    }
-
-    fn regions(&self) -> Vec<String> {
-        vec![self.0.core().region.to_string()]
-    }
-
-    fn home(&self) -> Option<Arc<dyn Kms>> {
-        let core = self.0.core();
-        let home = core.directory.home();
-        let kms: Arc<dyn Kms> = match *home == core.region {
-            true => Arc::new(self.0.clone()),
-            false => Arc::new(RemoteKms {
-                region: home.clone(),
-                directory: core.directory.clone(),
-            }),
-        };
-        Some(kms)
-    }
-
-    fn holder(&self, _: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {
-        self.0.holder(id, token)
-    }
 }
 
 impl RunningNode {
@@ -129,7 +94,7 @@ impl RunningNode {
     ) -> anyhow::Result<RunningNode> {
         let (core, waiting) = core(process, config, memory, replaces).await?;
         process.metrics.watch(&core);
-        if let Some(recorder) = &process.recorder {
+        if let Some(recorder) = &core.recorder {
             recorder.node_started(&core);
         }
         let kms = NodeKms::new(core.clone());
@@ -137,8 +102,10 @@ impl RunningNode {
             kms: kms.clone(),
             process: process.clone(),
             tasks: JoinSet::new(),
-            ports: JoinSet::new(),
-            closing: watch::Sender::new(false),
+            ports: listeners
+                .clients
+                .serve(process, config, kms.clone())
+                .await?,
             peers: JoinSet::new(),
             hanging_up: watch::Sender::new(false),
         };
@@ -148,7 +115,7 @@ impl RunningNode {
             faults: process.faults.clone(),
             allow_chaos: config.allow_chaos,
             events: process.recent_events.clone(),
-            listen_address: listeners.clients.local_addr()?.to_string(),
+            listen_address: node.ports.address.to_string(),
         };
         let peer_service = NodeServer::new(peer_server)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -157,17 +124,6 @@ impl RunningNode {
         let hanging_up = node.hanging_up.subscribe();
         let peers = serve(listeners.peers, peer_routes.into(), hanging_up);
         node.peers.spawn(peers);
-        let scope = Scope::Region(core.region.to_string());
-        let own = Arc::new(OneRegion(kms.clone()));
-        node.serve(
-            process.clients(listeners.clients),
-            process.port(own, scope, config.allow_chaos),
-        );
-        if let Some(address) = &config.front_door {
-            let all = process.regions.clone();
-            let port = process.port(all, Scope::Cluster, config.allow_chaos);
-            node.serve(process.clients(bind(address).await?), port);
-        }
         node.tasks.spawn(cache_eviction::run(core.clone()));
         node.tasks.spawn(stale_views::run(core.clone()));
         if !process.is_whole(&core.region) {
@@ -200,10 +156,10 @@ impl RunningNode {
     pub async fn leave(&mut self) {
         let core = self.kms.core().clone();
         core.hand_over().await;
-        self.closing.send_replace(true);
+        self.ports.begin_closing();
         let answered = async {
             *core.takes_calls.write().await = false;
-            while self.ports.join_next().await.is_some() {}
+            self.ports.drained().await;
             // The last answers to other nodes are still being sent.
             self.hanging_up.send_replace(true);
             while self.peers.join_next().await.is_some() {}
@@ -213,17 +169,20 @@ impl RunningNode {
         }
     }
 
-    /// Stops the tasks and closes the log.
+    /// Stops the tasks, closes the log, and closes the ports.
     pub async fn stop(&mut self) {
         self.kms.core().group.stop().await;
-        self.ports.shutdown().await;
+        self.ports.close().await;
         self.peers.shutdown().await;
         self.tasks.shutdown().await;
     }
 
-    fn serve(&mut self, arrivals: Arrivals, port: Port) {
-        let serving = serve(arrivals, port, self.closing.subscribe());
-        self.ports.spawn(serving);
+    /// The same, but leaves the ports for clients open for the node that replaces this one.
+    pub async fn into_ports(mut self) -> ClientPorts {
+        self.kms.core().group.stop().await;
+        self.peers.shutdown().await;
+        self.tasks.shutdown().await;
+        self.ports
     }
 }
 
@@ -243,7 +202,8 @@ async fn core(
     let attestation_root = config.attestation_root_file.as_deref();
     let attestation_root = attestation_root.map(read_attestation_root).transpose()?;
     let xks_proxies = XksProxies::new(config.xks.clone())?;
-    let (directory, faults) = (&process.directory, &process.faults);
+    let generation = process.generation.get();
+    let (directory, faults) = (&generation.directory, &process.faults);
     let links = FaultyLinks {
         from: region.clone(),
         node: node_id,
@@ -264,7 +224,7 @@ async fn core(
     };
     let (machine, published) = RegionMachine::new(
         Region::new(region.clone()),
-        process.recorder.clone(),
+        &generation,
         process.audit.clone(),
     );
     let mut group = group_config(config, process);
@@ -283,6 +243,7 @@ async fn core(
         status: group.status_watch(),
         group,
         view: View::new(published, clock),
+        states: generation.states.clone(),
         vault,
         directory: directory.clone(),
         links: Box::new(links),
@@ -293,7 +254,7 @@ async fn core(
         long_plans: process.long_plans.clone(),
         attestation_root,
         wrapping_keys: process.wrapping_keys.clone(),
-        recorder: process.recorder.clone(),
+        recorder: generation.recorder.clone(),
         principals: process.access.principals.clone(),
         callers: Callers::default(),
         is_enforced: process.access.is_enforced(),
@@ -307,7 +268,7 @@ async fn core(
     Ok((Arc::new(core), waiting))
 }
 
-fn group_config(config: &NodeConfig, process: &Process) -> GroupConfig {
+pub fn group_config(config: &NodeConfig, process: &Process) -> GroupConfig {
     let nodes = process.directory.nodes(&config.region);
     let mut group = GroupConfig::new(config.node_id, nodes.iter().map(|place| place.id));
     group.directory = config.log_dir();

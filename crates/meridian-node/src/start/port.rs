@@ -18,7 +18,7 @@ use crate::faults::chaos_http::ChaosPages;
 use crate::faults::chaos_service::ChaosService;
 use crate::faults::localstack_http::LocalstackPages;
 use crate::pages::status::StatusPages;
-use crate::pages::{console, replays};
+use crate::pages::{clock, console, lifecycle, replays};
 use crate::start::administration;
 use crate::start::process::Process;
 
@@ -54,6 +54,8 @@ impl Process {
         let routes = pages
             .for_clients()
             .merge(chaos_pages)
+            .merge(clock::router(chaos.clone()))
+            .merge(lifecycle::router(self.lifecycle.clone()))
             .merge(events.router())
             .route("/meridian.v1.Chaos/AddFault", add_fault)
             .route_service("/meridian.v1.Chaos/{*method}", ChaosServer::new(chaos))
@@ -83,7 +85,7 @@ impl Process {
                 events: self.recent_events.clone(),
             }),
             auditor: self.audit.clone().map(|it| it as _),
-            is_recorded: self.recorder.is_some(),
+            is_recorded: self.recorder().is_some(),
         }
         .port(administration, pages_for_all)
         .with_others(self.others.clone())
@@ -96,7 +98,7 @@ impl Process {
             regions: self.regions.clone(),
             faults: self.faults.clone(),
             allowed,
-            recorder: self.recorder.clone().filter(|it| !it.is_part()),
+            generation: self.generation.clone(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! What the nodes of one process share, made in one place.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 
 use anyhow::Context as _;
 use meridian_api::{Crowd, OtherServices};
@@ -23,6 +23,8 @@ use crate::start::access::Access;
 use crate::start::all_regions::AllRegions;
 use crate::start::cluster_secrets::ClusterSecrets;
 use crate::start::config::NodeConfig;
+use crate::start::generation::CurrentGeneration;
+use crate::start::lifecycle::Lifecycle;
 use crate::start::machine_limits;
 use crate::start::secrets::create_private_dir;
 use crate::start::seeding::Seeding;
@@ -46,8 +48,10 @@ pub struct Process {
     pub faults: ActiveFaults,
     /// What has happened lately.
     pub recent_events: Arc<RecentEvents>,
-    /// Who writes down what happens, if anybody does.
-    pub recorder: Option<Arc<Recorder>>,
+    /// What a reset replaces.
+    pub generation: CurrentGeneration,
+    /// Resets and saves the cluster, if all of it is in this process.
+    pub lifecycle: Arc<OnceLock<Weak<Lifecycle>>>,
     /// Who may call, and how fast.
     pub access: Access,
     /// The audit log, if one is kept.
@@ -106,14 +110,15 @@ impl Process {
         for directory in nodes.iter().filter_map(|node| node.data_dir.as_deref()) {
             create_private_dir(directory)?;
         }
-        let recorder = recorder(node, &settings)?.map(Arc::new);
+        let recorder = recorder(node, &settings)?;
         let directory = Arc::new(Directory::new(settings.regions, settings.network));
+        let generation = CurrentGeneration::new(&directory, recorder);
         let faults = ActiveFaults::default();
         let crowd = machine_limits::crowd();
         machine_limits::no_core_dumps();
         let wrapping_keys = Arc::<WrappingKeys>::default();
         Ok(Process {
-            regions: Arc::new(AllRegions::new(directory.clone(), nodes, recorder.as_ref())),
+            regions: Arc::new(AllRegions::new(directory.clone(), nodes, &generation)),
             directory,
             secrets: Arc::new(settings.secrets),
             metrics: Metrics::new(faults.clone(), crowd.clone(), &wrapping_keys),
@@ -122,7 +127,8 @@ impl Process {
             crowd,
             faults,
             recent_events: Arc::default(),
-            recorder,
+            generation,
+            lifecycle: Arc::default(),
             access,
             audit: AuditLog::open(&AuditFiles {
                 records: node.audit_file.clone(),
@@ -138,6 +144,11 @@ impl Process {
             others: settings.others,
             replays: settings.replays,
         })
+    }
+
+    /// The recorder of the current generation, if a history is written.
+    pub fn recorder(&self) -> Option<Arc<Recorder>> {
+        self.generation.get().recorder
     }
 
     /// Whether it has all nodes of a region, which then end with it.

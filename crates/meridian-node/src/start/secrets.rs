@@ -53,6 +53,17 @@ pub fn create_secrets(directory: &Path, regions: &[RegionName]) -> anyhow::Resul
     Ok(paths)
 }
 
+/// Creates a key file with a given key, unless the file exists.
+///
+/// # Errors
+/// It cannot be written.
+pub fn create_key_file(path: &Path, key: &[u8; 32]) -> anyhow::Result<()> {
+    if let Some(directory) = path.parent() {
+        create_private_dir(directory)?;
+    }
+    create(path, key)
+}
+
 /// Creates an authority for the nodes of a cluster, and a certificate for each of them. Files that
 /// exist stay as they are. Returns all paths.
 ///

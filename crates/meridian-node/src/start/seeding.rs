@@ -107,7 +107,18 @@ impl Seeding {
         }
     }
 
-    fn seed(&self) -> Option<Arc<Seed>> {
+    /// The regions are about to start without their keys.
+    pub fn begin_again(&self, seed: Arc<Seed>) {
+        *self.seed.lock().unwrap_or_else(PoisonError::into_inner) = Some(seed);
+        self.regions.send_modify(|regions| {
+            for progress in regions.values_mut() {
+                *progress = Progress::Waits(String::new());
+            }
+        });
+    }
+
+    /// The seed, while some region lacks its keys.
+    pub fn seed(&self) -> Option<Arc<Seed>> {
         let seed = self.seed.lock().unwrap_or_else(PoisonError::into_inner);
         seed.clone()
     }

@@ -17,6 +17,7 @@ use crate::events::observing::observe;
 use crate::faults::chaos_service::learn;
 use crate::peers::network::Network;
 use crate::recorder::follow_faults;
+use crate::start::client_ports::{ClientPorts, Clients};
 use crate::start::cluster_secrets::ClusterSecrets;
 use crate::start::config::{NodeConfig, TlsFiles};
 use crate::start::node::{Listeners, RunningNode};
@@ -36,9 +37,31 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// The nodes of this process.
 pub struct RunningNodes {
     pub(crate) process: Process,
+    /// Held while a region is added, and while the cluster is reset, saved or stopped.
+    pub(crate) exclusive: Arc<tokio::sync::Mutex<()>>,
+    /// Stops the servers.
     stop: watch::Sender<bool>,
-    nodes: Mutex<JoinSet<()>>,
+    stop_nodes: watch::Sender<bool>,
+    nodes: Mutex<JoinSet<StoppedNode>>,
     servers: Mutex<JoinSet<()>>,
+    /// The tasks that write the console's events and the history's faults.
+    observers: Mutex<JoinSet<()>>,
+}
+
+/// A node that is to be started.
+pub struct NewNode {
+    pub config: NodeConfig,
+    /// It binds its addresses itself if it gets none.
+    pub listeners: Option<Listeners>,
+    /// Set if its storage was given an initial state; a node with a directory ignores the value.
+    pub restored: Option<Memory>,
+}
+
+/// What is left of a node that was told to stop.
+pub struct StoppedNode {
+    pub config: NodeConfig,
+    /// Still open, unless the node was down already.
+    pub ports: Option<ClientPorts>,
 }
 
 /// Who keeps one node running.
@@ -47,6 +70,10 @@ struct Supervisor {
     config: NodeConfig,
     /// What a node without a directory remembers. It outlives the node, as a disk would.
     memory: Memory,
+    /// For the first start.
+    listeners: Option<Listeners>,
+    /// Whether it stands for election at its first start, without waiting for a timeout.
+    campaigns: bool,
     stop: watch::Receiver<bool>,
 }
 
@@ -78,8 +105,13 @@ impl RunningNodes {
                 replays: None,
             };
             let process = Process::new(std::slice::from_ref(&config), settings)?;
-            let listeners = Listeners::beside(clients, &process, &config).await?;
-            RunningNodes::start(process, vec![(config, Some(listeners))]).await
+            let listeners = Listeners::beside(Clients::Bound(clients), &process, &config).await?;
+            let node = NewNode {
+                config,
+                listeners: Some(listeners),
+                restored: None,
+            };
+            RunningNodes::start(process, vec![node]).await
         })
     }
 
@@ -88,51 +120,92 @@ impl RunningNodes {
     ///
     /// # Errors
     /// One of them does not start.
-    pub async fn start(
-        process: Process,
-        nodes: Vec<(NodeConfig, Option<Listeners>)>,
-    ) -> anyhow::Result<RunningNodes> {
+    pub async fn start(process: Process, nodes: Vec<NewNode>) -> anyhow::Result<RunningNodes> {
         let running = RunningNodes {
             process,
+            exclusive: Arc::default(),
             stop: watch::Sender::new(false),
+            stop_nodes: watch::Sender::new(false),
             nodes: Mutex::default(),
             servers: Mutex::default(),
+            observers: Mutex::default(),
         };
         running.add(nodes).await?;
         let filling = running.process.wrapping_keys.fill();
         filling.context("starting the wrapping key thread")?;
-        lock(&running.servers).spawn(observe(running.process.clone()));
-        if let Some(recorder) = running.process.recorder.clone() {
-            let following = follow_faults(recorder, running.process.faults.clone());
-            lock(&running.servers).spawn(following);
-        }
+        running.start_observers();
         Ok(running)
+    }
+
+    /// The console's events start anew.
+    pub(crate) fn start_observers(&self) {
+        let mut observers = lock(&self.observers);
+        observers.spawn(observe(self.process.clone()));
+        if let Some(recorder) = self.process.recorder() {
+            observers.spawn(follow_faults(recorder, self.process.faults.clone()));
+        }
+    }
+
+    pub(crate) async fn stop_observers(&self) {
+        let mut observers = std::mem::take(&mut *lock(&self.observers));
+        observers.shutdown().await;
     }
 
     /// Starts more nodes.
     ///
     /// # Errors
     /// As [`RunningNodes::start`].
-    pub async fn add(&self, nodes: Vec<(NodeConfig, Option<Listeners>)>) -> anyhow::Result<()> {
+    pub async fn add(&self, nodes: Vec<NewNode>) -> anyhow::Result<()> {
         // Opening nine logs one after the other would take most of a second.
         let mut starting = JoinSet::new();
-        for (config, listeners) in nodes {
-            let mut supervisor = Supervisor {
-                process: self.process.clone(),
-                config,
-                memory: Memory::default(),
-                stop: self.stop.subscribe(),
-            };
+        for node in nodes {
+            let mut supervisor = self.supervisor(node);
             starting.spawn(async move {
-                let node = supervisor.start(listeners, false).await?;
+                let node = supervisor.start(false).await?;
                 anyhow::Ok((supervisor, node))
             });
         }
         while let Some(started) = starting.join_next().await {
             let (supervisor, node) = started.context("starting a node")??;
-            lock(&self.nodes).spawn(supervisor.keep(node));
+            lock(&self.nodes).spawn(supervisor.keep(Some(node)));
         }
         Ok(())
+    }
+
+    /// Tells all nodes to stop, at once. The future waits until they have.
+    pub(crate) fn stop_nodes(&self) -> impl Future<Output = Vec<StoppedNode>> + use<> {
+        self.stop_nodes.send_replace(true);
+        let mut nodes = std::mem::take(&mut *lock(&self.nodes));
+        async move {
+            let mut stopped = Vec::new();
+            while let Some(node) = nodes.join_next().await {
+                stopped.extend(node.ok());
+            }
+            stopped
+        }
+    }
+
+    /// Starts nodes after [`RunningNodes::stop_nodes`]. One that does not start keeps trying.
+    pub(crate) fn restart_nodes(&self, nodes: Vec<NewNode>) {
+        self.stop_nodes.send_replace(false);
+        for node in nodes {
+            lock(&self.nodes).spawn(self.supervisor(node).keep(None));
+        }
+    }
+
+    pub(crate) fn has_stopped(&self) -> bool {
+        *self.stop.borrow()
+    }
+
+    fn supervisor(&self, node: NewNode) -> Supervisor {
+        Supervisor {
+            process: self.process.clone(),
+            campaigns: node.restored.is_some() && node.config.node_id == 1,
+            config: node.config,
+            memory: node.restored.unwrap_or_default(),
+            listeners: node.listeners,
+            stop: self.stop_nodes.subscribe(),
+        }
     }
 
     /// Serves a port that outlives each of the nodes.
@@ -145,11 +218,16 @@ impl RunningNodes {
     /// Stops every node and closes its log.
     pub fn stop(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {
+            let _exclusive = self.exclusive.lock().await;
             self.stop.send_replace(true);
             self.process.recent_events.close();
             self.process.wrapping_keys.stop();
-            let mut nodes = std::mem::take(&mut *lock(&self.nodes));
-            while nodes.join_next().await.is_some() {}
+            for node in self.stop_nodes().await {
+                if let Some(mut ports) = node.ports {
+                    ports.close().await;
+                }
+            }
+            self.stop_observers().await;
             let mut servers = std::mem::take(&mut *lock(&self.servers));
             servers.shutdown().await;
         })
@@ -169,13 +247,13 @@ pub async fn upgrade(
     Ok(())
 }
 
-fn lock(tasks: &Mutex<JoinSet<()>>) -> MutexGuard<'_, JoinSet<()>> {
+fn lock<T>(tasks: &Mutex<JoinSet<T>>) -> MutexGuard<'_, JoinSet<T>> {
     tasks.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Why a node runs no longer.
 enum Ended {
-    /// The process stops.
+    /// The process stops, or is reset.
     Stopped,
     /// Its Raft core or its disk failed.
     Failed(String),
@@ -184,9 +262,19 @@ enum Ended {
 }
 
 impl Supervisor {
-    /// Runs until the process stops.
-    async fn keep(mut self, mut node: RunningNode) {
+    /// Keeps the node running, and starts it first if there is none, until it is told to stop.
+    async fn keep(mut self, node: Option<RunningNode>) -> StoppedNode {
+        let ports = self.run(node).await;
+        let config = self.config;
+        StoppedNode { config, ports }
+    }
+
+    async fn run(&mut self, node: Option<RunningNode>) -> Option<ClientPorts> {
         let (region, id) = (self.config.region.clone(), self.config.node_id);
+        let mut node = match node {
+            Some(node) => node,
+            None => self.start_with_retries(false).await?,
+        };
         loop {
             let ended = tokio::select! {
                 // A closed channel means that the nodes are not wanted any more.
@@ -199,39 +287,44 @@ impl Supervisor {
                 node.leave().await;
             }
             self.process.regions.set(&region, id, None);
+            if matches!(ended, Ended::Stopped) {
+                return Some(node.into_ports().await);
+            }
             node.stop().await;
             let down = async {
-                match ended {
-                    Ended::Stopped => {}
-                    Ended::Failed(why) => {
-                        tracing::error!(%region, node = id, why, "node failed; restarting");
-                        tokio::time::sleep(RESTART_PAUSE).await;
-                    }
-                    Ended::Crashed => {
-                        tracing::info!(%region, node = id, "node crashed by a fault");
-                        node.revived().await;
-                    }
+                if let Ended::Failed(why) = ended {
+                    tracing::error!(%region, node = id, why, "node failed; restarting");
+                    tokio::time::sleep(RESTART_PAUSE).await;
+                } else {
+                    tracing::info!(%region, node = id, "node crashed by a fault");
+                    node.revived().await;
                 }
                 node.start_delayed().await;
             };
             if self.stops_during(down).await {
-                return;
+                return None;
             }
-            if let Some(recorder) = &self.process.recorder {
+            if let Some(recorder) = self.process.recorder() {
                 recorder.node_restarts(&region, id);
             }
-            node = loop {
-                match self.start(None, replaced).await {
-                    Ok(node) => break node,
-                    Err(error) => {
-                        let error = format!("{error:#}");
-                        tracing::error!(%region, node = id, error, "node does not start");
-                    }
+            node = self.start_with_retries(replaced).await?;
+        }
+    }
+
+    /// `None` if it is told to stop before it has started.
+    async fn start_with_retries(&mut self, replaces: bool) -> Option<RunningNode> {
+        loop {
+            match self.start(replaces).await {
+                Ok(node) => return Some(node),
+                Err(error) => {
+                    let (region, node) = (&self.config.region, self.config.node_id);
+                    let error = format!("{error:#}");
+                    tracing::error!(%region, node, error, "node does not start");
                 }
-                if self.stops_during(tokio::time::sleep(RETRY_PAUSE)).await {
-                    return;
-                }
-            };
+            }
+            if self.stops_during(tokio::time::sleep(RETRY_PAUSE)).await {
+                return None;
+            }
         }
     }
 
@@ -245,11 +338,7 @@ impl Supervisor {
     }
 
     /// Starts the node. One that replaces another finds nothing of what that one has kept.
-    async fn start(
-        &mut self,
-        listeners: Option<Listeners>,
-        replaces: bool,
-    ) -> anyhow::Result<RunningNode> {
+    async fn start(&mut self, replaces: bool) -> anyhow::Result<RunningNode> {
         let (process, config) = (&self.process, &self.config);
         if replaces {
             self.memory = Memory::default();
@@ -260,12 +349,15 @@ impl Supervisor {
         if config.allow_chaos {
             learn(process).await;
         }
-        let listeners = match listeners {
+        let listeners = match self.listeners.take() {
             Some(listeners) => listeners,
             None => Listeners::bind(process, config).await?,
         };
         let memory = self.memory.clone();
         let node = RunningNode::start(process, config, listeners, memory, replaces).await?;
+        if std::mem::take(&mut self.campaigns) {
+            node.kms().core().group.trigger_election().await;
+        }
         let kms = Some(node.kms().clone());
         process.regions.set(&config.region, config.node_id, kms);
         Ok(node)

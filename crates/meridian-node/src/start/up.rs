@@ -3,81 +3,45 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use futures::future::BoxFuture;
-use meridian_api::{OtherServices, Scope};
+use meridian_api::Scope;
 use meridian_kms::RegionName;
-use meridian_tls::ServerTls;
 use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
 
-use crate::audit::audit_log::AuditFiles;
 use crate::faults::chaos_service::ChaosService;
-use crate::faults::faulty::node_name;
-use crate::pages::replays::Replays;
 use crate::peers::network::Network;
 use crate::recorder::verdict::{Verdict, judge};
-use crate::serving::xks_proxies::XksSettings;
-use crate::start::access::read_seed;
+use crate::snapshot::Snapshot;
 use crate::start::bystander::Bystander;
-use crate::start::cluster_secrets::{ClusterSecrets, secrets_dir};
-use crate::start::config::{
-    Fsync, NodeConfig, compaction_bytes_default, compaction_keep_entries_default,
-};
+use crate::start::client_ports::Clients;
+use crate::start::cluster_secrets::ClusterSecrets;
+use crate::start::config::NodeConfig;
 use crate::start::founding::Founder;
+use crate::start::initial_state;
+use crate::start::lifecycle::{Lifecycle, ResetHook};
 use crate::start::node::Listeners;
-use crate::start::ownership::{claim_nodes, refuse_left_out, regions_in};
-use crate::start::places::{NodePlace, RegionPlace, bind_region};
+use crate::start::ownership::{claim_nodes, regions_in};
+use crate::start::places::{RegionPlace, bind_region};
 use crate::start::port::bind;
 use crate::start::process::{Process, ProcessSettings};
-use crate::start::secrets::{cluster_secret_file, root_key_file};
-use crate::start::supervise::{RunningNodes, STATES, upgrade};
-
-/// What to start.
-#[derive(Clone)]
-pub struct UpOptions {
-    /// Where to keep everything; in memory when left out.
-    pub data_dir: Option<PathBuf>,
-    /// The regions that there are from the start.
-    pub regions: Vec<RegionName>,
-    /// Whether another of AWS's regions begins when a client calls it. Never while a history is
-    /// written, which has to name its regions first.
-    pub founds_regions: bool,
-    /// 1, 3 or 5.
-    pub nodes_per_region: u64,
-    /// The front door. The regions' own ports follow it, and the nodes' ports
-    /// begin a hundred after it; port 0 lets the system choose all of them.
-    pub listen: SocketAddr,
-    /// Whether anybody may call who reaches the front door. See [`NodeConfig::public`].
-    pub public: bool,
-    /// Where to write down what happens; the cluster must not have any data yet.
-    pub record: Option<PathBuf>,
-    /// A file with what the cluster begins with.
-    pub seed: Option<PathBuf>,
-    /// Refuses what an account asks for too fast: AWS's quotas times this.
-    pub throttle: Option<f64>,
-    /// Where to keep the audit log, if anywhere.
-    pub audit: AuditFiles,
-    /// Where the proxies of external key stores are.
-    pub xks: XksSettings,
-    /// A root certificate that attestation documents may lead back to.
-    pub attestation_root_file: Option<PathBuf>,
-    /// For clients that want to be encrypted.
-    pub tls: Option<ServerTls>,
-    /// Get what is not for KMS.
-    pub others: Option<OtherServices>,
-    /// Real troubles that the console can play.
-    pub replays: Option<Arc<dyn Replays>>,
-}
+use crate::start::supervise::{NewNode, RunningNodes, STATES, upgrade};
+use crate::start::up_options::UpOptions;
 
 /// A cluster that runs in this process.
 pub struct RunningCluster {
     front_door: SocketAddr,
     regions: Vec<RegionPlace>,
     nodes: Arc<RunningNodes>,
+    lifecycle: Arc<Lifecycle>,
+    /// The task that finishes the start after seeding, and whether it has.
+    starting: JoinSet<()>,
+    has_started: watch::Receiver<bool>,
     _founder: Option<Arc<Founder>>,
 }
 
@@ -91,11 +55,28 @@ impl RunningCluster {
     }
 
     async fn start_all(mut options: UpOptions) -> anyhow::Result<RunningCluster> {
-        if let Some(data_dir) = options.data_dir.clone() {
-            upgrade(move || meridian_compat::data::upgrade_cluster(&data_dir)).await?;
+        let (mut pending, mut has_data) = (None, false);
+        if let Some(data_dir) = &options.data_dir {
+            let directory = data_dir.clone();
+            upgrade(move || meridian_compat::data::upgrade_cluster(&directory)).await?;
+            pending = initial_state::pending(data_dir)?.map(Arc::new);
+            let there = regions_in(data_dir);
+            let there = there.with_context(|| format!("reading {}", data_dir.display()))?;
+            has_data = pending.is_some() || !there.is_empty();
+        }
+        if let Some(snapshot) = &options.from {
+            options.check_snapshot(snapshot, has_data)?;
+        }
+        let restored = options.from.clone().or(pending);
+        if let Some(snapshot) = &restored {
+            options.add_regions_of(snapshot);
         }
         options.check()?;
-        let secrets = ClusterSecrets::open(options.data_dir.as_deref(), &options.regions)?;
+        let data_dir = options.data_dir.as_deref();
+        let secrets = match &options.from {
+            Some(snapshot) => snapshot.open_secrets(data_dir, &options.regions)?,
+            None => ClusterSecrets::open(data_dir, &options.regions)?,
+        };
         let front = bind(&options.listen.to_string()).await?;
         let (mut regions, mut listeners) = (Vec::new(), Vec::new());
         for (at, name) in (0..).zip(&options.regions) {
@@ -122,7 +103,10 @@ impl RunningCluster {
             replays: options.replays.clone(),
         };
         let process = Process::new(&configs, settings)?;
-        if let Some(data_dir) = &options.data_dir {
+        if let Some(data_dir) = data_dir {
+            if let Some(snapshot) = &options.from {
+                initial_state::commit(&process, data_dir, &snapshot.states()).await?;
+            }
             for region in &regions {
                 claim_nodes(
                     &data_dir.join(region.name.as_str()),
@@ -130,19 +114,39 @@ impl RunningCluster {
                 )?;
             }
         }
-        let nodes = all_listen(&process, configs, bound).await?;
+        let mut nodes = all_listen(&process, configs.clone(), bound).await?;
+        if let Some(snapshot) = &restored {
+            let memories =
+                initial_state::store(&process, data_dir, configs, &snapshot.states()).await?;
+            for (node, memory) in nodes.iter_mut().zip(memories) {
+                node.restored = Some(memory);
+            }
+        }
+        let seed = process.seeding.seed();
         let nodes = Arc::new(RunningNodes::start(process, nodes).await?);
+        let lifecycle = Lifecycle::new(options.clone(), nodes.clone(), seed);
+        let finishing = lifecycle.clone().finish_start(!has_data).await;
+        let (mut starting, (started, has_started)) = (JoinSet::new(), watch::channel(false));
+        starting.spawn(async move {
+            finishing.await;
+            started.send_replace(true);
+        });
+        let founder = options
+            .founds_regions
+            .then(|| Founder::new(options, nodes.clone()));
         for (region, listener) in ports {
             nodes.serve(listener, Scope::Region(region));
         }
         let front_door = front.local_addr()?;
         nodes.serve(front, Scope::Cluster);
-        let founds = options.founds_regions && options.record.is_none();
         Ok(RunningCluster {
             front_door,
             regions,
-            _founder: founds.then(|| Founder::new(options, nodes.clone())),
             nodes,
+            lifecycle,
+            starting,
+            has_started,
+            _founder: founder,
         })
     }
 
@@ -190,7 +194,35 @@ impl RunningCluster {
     /// # Errors
     /// A key exists with other properties, or a region refuses it.
     pub fn wait_until_seeded(&self) -> BoxFuture<'_, anyhow::Result<usize>> {
-        Box::pin(self.nodes.process.seeding.done())
+        Box::pin(async {
+            let keys = self.nodes.process.seeding.done().await?;
+            let mut has_started = self.has_started.clone();
+            has_started.wait_for(|it| *it).await?;
+            Ok(keys)
+        })
+    }
+
+    /// Returns the cluster to its seed, or to the snapshot that it started from. Done when every
+    /// region has a leader and the hooks have run.
+    ///
+    /// # Errors
+    /// It has a data directory and no [`UpOptions::allow_reset`], or a node does not start.
+    pub fn reset(&self) -> BoxFuture<'_, anyhow::Result<()>> {
+        Box::pin(async { self.lifecycle.clone().reset().await.map(drop) })
+    }
+
+    /// Adds a hook that is awaited at the end of each reset, before the reset is answered. It may
+    /// call the cluster and add faults, but must not reset it.
+    pub fn after_reset(&self, hook: ResetHook) {
+        self.lifecycle.after_reset(hook);
+    }
+
+    /// Saves all regions as they are at one instant.
+    ///
+    /// # Errors
+    /// A region has had no leader since the start.
+    pub fn snapshot(&self) -> BoxFuture<'_, anyhow::Result<Snapshot>> {
+        Box::pin(self.lifecycle.snapshot())
     }
 
     /// Judges what was recorded so far, once every region has told the others
@@ -201,8 +233,8 @@ impl RunningCluster {
     pub fn verdict(&self, patience: Duration) -> BoxFuture<'_, anyhow::Result<Option<Verdict>>> {
         let process = &self.nodes.process;
         Box::pin(async move {
-            match &process.recorder {
-                Some(recorder) => Ok(Some(judge(recorder, &process.faults, patience).await?)),
+            match process.recorder() {
+                Some(recorder) => Ok(Some(judge(&recorder, &process.faults, patience).await?)),
                 None => Ok(None),
             }
         })
@@ -214,8 +246,13 @@ impl RunningCluster {
     }
 
     /// Stops every node and closes its log.
-    pub fn stop(self) -> BoxFuture<'static, ()> {
-        Box::pin(async move { self.nodes.stop().await })
+    pub fn stop(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.starting.shutdown().await;
+            self.nodes.stop().await;
+            // Calls that still wait for the seed fail now.
+            self.nodes.process.regions.set_ready(true);
+        })
     }
 }
 
@@ -228,6 +265,7 @@ pub async fn start_region(
     running: &RunningNodes,
     name: &RegionName,
 ) -> anyhow::Result<()> {
+    anyhow::ensure!(!running.has_stopped(), "the cluster has stopped");
     let process = &running.process;
     let (at, nodes) = (process.directory.all().len(), options.nodes_per_region);
     let (place, listeners) = bind_region(&options.listen, at.try_into()?, name, nodes).await?;
@@ -237,8 +275,13 @@ pub async fn start_region(
     }
     let configs = place.nodes.iter();
     let configs: Vec<NodeConfig> = configs.map(|it| options.node_config(name, it)).collect();
-    process.directory.add(place.to_places());
+    let others = process.directory.names();
+    let others: Vec<String> = others.iter().map(ToString::to_string).collect();
+    if let Some(recorder) = process.recorder() {
+        recorder.add_region(name);
+    }
     process.regions.add(&configs);
+    process.directory.add(place.to_places());
     let started = async {
         let nodes = all_listen(process, configs, listeners.nodes).await?;
         running.add(nodes).await
@@ -247,6 +290,12 @@ pub async fn start_region(
         process.directory.remove(name);
         process.regions.remove(name);
         return Err(error);
+    }
+    process
+        .faults
+        .change(|it| it.region_joins(name.as_str(), &others));
+    if let Some(region) = process.regions.local(name) {
+        region.set_ready(true);
     }
     running.serve(listeners.region, Scope::Region(name.to_string()));
     Ok(())
@@ -257,107 +306,15 @@ async fn all_listen(
     process: &Process,
     configs: Vec<NodeConfig>,
     bound: Vec<TcpListener>,
-) -> anyhow::Result<Vec<(NodeConfig, Option<Listeners>)>> {
+) -> anyhow::Result<Vec<NewNode>> {
     let mut nodes = Vec::new();
     for (config, clients) in configs.into_iter().zip(bound) {
-        let listeners = Listeners::beside(clients, process, &config).await?;
-        nodes.push((config, Some(listeners)));
+        let listeners = Listeners::beside(Clients::Bound(clients), process, &config).await?;
+        nodes.push(NewNode {
+            config,
+            listeners: Some(listeners),
+            restored: None,
+        });
     }
     Ok(nodes)
-}
-
-impl UpOptions {
-    /// Three nodes for each of these regions, on any free ports, that keep everything in memory.
-    pub fn in_memory(regions: Vec<RegionName>) -> UpOptions {
-        UpOptions {
-            data_dir: None,
-            regions,
-            founds_regions: false,
-            nodes_per_region: 3,
-            listen: ([127, 0, 0, 1], 0).into(),
-            public: false,
-            record: None,
-            seed: None,
-            throttle: None,
-            audit: AuditFiles::default(),
-            xks: XksSettings::default(),
-            attestation_root_file: None,
-            tls: None,
-            others: None,
-            replays: None,
-        }
-    }
-
-    /// Adds the regions that were founded before, and those that the seed has keys for.
-    fn check(&mut self) -> anyhow::Result<()> {
-        if let (Some(data_dir), true) = (&self.data_dir, self.founds_regions) {
-            let there = regions_in(data_dir);
-            let there = there.with_context(|| format!("reading {}", data_dir.display()))?;
-            let there = there.iter().filter_map(|name| name.parse().ok());
-            let founded: Vec<_> = there.filter(|it| !self.regions.contains(it)).collect();
-            self.regions.extend(founded);
-        }
-        if let (Some(seed), true) = (&self.seed, self.founds_regions) {
-            for key in read_seed(seed)?.keys {
-                let named = key.replicas.into_iter().chain([key.region]);
-                let others: Vec<_> = named.filter(|it| !self.regions.contains(it)).collect();
-                self.regions.extend(others);
-            }
-        }
-        let regions = &self.regions;
-        ensure!(!regions.is_empty(), "a cluster needs at least one region");
-        ensure!(
-            self.nodes_per_region > 0,
-            "a region needs at least one node"
-        );
-        for (at, name) in regions.iter().enumerate() {
-            ensure!(!regions[..at].contains(name), "{name} is named twice");
-        }
-        if let (Some(data_dir), Some(_)) = (&self.data_dir, &self.record) {
-            ensure!(
-                !regions.iter().any(|it| data_dir.join(it.as_str()).exists()),
-                "a history begins with a cluster that has no keys, and {} holds data: \
-                 choose another directory, or none",
-                data_dir.display()
-            );
-        }
-        if let Some(data_dir) = &self.data_dir {
-            refuse_left_out(data_dir, regions)?;
-        }
-        Ok(())
-    }
-
-    /// What the node would be told if it had its process to itself, but for the places of others.
-    fn node_config(&self, region: &RegionName, node: &NodePlace) -> NodeConfig {
-        let data_dir = self.data_dir.as_deref();
-        let secrets = data_dir.map(secrets_dir).unwrap_or_default();
-        let name = format!("node-{}", node.id);
-        NodeConfig {
-            region: region.clone(),
-            node_id: node.id,
-            listen: node.address.to_string(),
-            public: self.public,
-            peer_listen: node_name(region, node.id),
-            front_door: None,
-            data_dir: data_dir.map(|it| it.join(region.as_str()).join(name)),
-            cluster_secret_file: cluster_secret_file(&secrets),
-            root_key_file: root_key_file(&secrets, region),
-            node_certificate_file: None,
-            joins: false,
-            allow_chaos: true,
-            audit_file: self.audit.records.clone(),
-            events_file: self.audit.events.clone(),
-            record_dir: None,
-            fsync: Fsync::Durable,
-            compaction_bytes: compaction_bytes_default(),
-            compaction_entries: None,
-            compaction_keep_entries: compaction_keep_entries_default(),
-            seed_file: self.seed.clone(),
-            throttle: self.throttle,
-            xks: self.xks.clone(),
-            attestation_root_file: self.attestation_root_file.clone(),
-            tls: None,
-            regions: BTreeMap::new(),
-        }
-    }
 }

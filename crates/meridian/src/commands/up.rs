@@ -11,13 +11,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::{ArgPredicate, PossibleValuesParser};
+use meridian_chaos::Profile;
 use meridian_kms::RegionName;
 use meridian_node::{
-    AuditFiles, OpenToAnybody, OtherServices, RunningCluster, UpOptions, XksSettings,
+    AuditFiles, OpenToAnybody, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings,
 };
 
 use crate::cli::{DEFAULT_REGIONS, OutputFormat, listen_address};
-use crate::commands::up::introduction::{introduce, url};
+use crate::commands::up::introduction::{addresses, introduce, url};
 use crate::commands::up::tls::TlsArgs;
 use crate::console::{Console, bad, good};
 use crate::failure::{Interrupted, advice};
@@ -30,22 +32,42 @@ const HEALTHY_WITHIN: Duration = Duration::from_secs(30);
 /// How long to wait until the regions of a recorded cluster agree before it stops.
 const AT_REST_WITHIN: Duration = Duration::from_secs(5);
 
+const DEFAULT_DATA_DIR: &str = "./meridian-data";
+
 #[derive(Args)]
 pub struct UpArgs {
     /// Keep all data in this directory; the next start with it finds everything as it was
     #[arg(
         long,
         value_name = "DIR",
-        default_value = "./meridian-data",
+        default_value = DEFAULT_DATA_DIR,
+        default_value_if("from", ArgPredicate::IsPresent, None),
         env = "MERIDIAN_DATA_DIR"
     )]
-    data_dir: PathBuf,
+    data_dir: Option<PathBuf>,
     /// Keep all data in memory; it is gone when the cluster stops
     #[arg(long)]
     ephemeral: bool,
+    /// Allow `meridian reset` to delete the keys in the data directory
+    #[arg(long)]
+    allow_reset: bool,
+    /// Start from a file that `meridian snapshot save` wrote, with its regions. The cluster is
+    /// ephemeral unless you name an empty --data-dir
+    #[arg(long, value_name = "FILE")]
+    from: Option<PathBuf>,
+    /// Key files for a snapshot of a cluster with a data directory [default: `secrets` in the data
+    /// directory]
+    #[arg(long, value_name = "DIR", requires = "from")]
+    secrets_dir: Option<PathBuf>,
     /// Names of the regions that there are from the start; another of AWS's regions begins when a
     /// client calls it
-    #[arg(long, value_name = "REGION,...", value_delimiter = ',', default_values = DEFAULT_REGIONS)]
+    #[arg(
+        long,
+        value_name = "REGION,...",
+        value_delimiter = ',',
+        default_values = DEFAULT_REGIONS,
+        default_value_if("from", ArgPredicate::IsPresent, None)
+    )]
     regions: Vec<RegionName>,
     /// Have no other regions than these. Each region costs some memory, and is there again at the next
     /// start
@@ -74,8 +96,11 @@ pub struct UpArgs {
     record: Option<PathBuf>,
     /// Start with the accounts, users and keys in this file, which deploy/seed.schema.json
     /// describes; keys that exist already stay as they are
-    #[arg(long, value_name = "FILE")]
-    seed: Option<PathBuf>,
+    #[arg(long, alias = "seed", value_name = "FILE")]
+    seed_file: Option<PathBuf>,
+    /// Start with the delays and faults of this profile, and return to it at each reset
+    #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(Profile::ALL.map(Profile::name)))]
+    profile: Option<String>,
     /// Refuse calls above AWS's request quotas, multiplied by FACTOR
     #[arg(long, value_name = "FACTOR", num_args = 0..=1, default_missing_value = "1", require_equals = true)]
     throttle: Option<f64>,
@@ -112,6 +137,9 @@ pub struct UpArgs {
     /// an application has one endpoint for all
     #[arg(long, value_name = "URL", value_parser = plain_url)]
     others: Option<http::Uri>,
+    /// Format of standard output; `json` prints the addresses on one line once the cluster is ready
+    #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
+    pub output: OutputFormat,
 }
 
 /// Reads a URL that begins with `http://`.
@@ -132,8 +160,19 @@ fn xks_proxy(text: &str) -> Result<(String, String), String> {
 }
 
 pub async fn run(args: UpArgs) -> anyhow::Result<()> {
-    let console = Console::new(OutputFormat::Table);
-    let data_dir = (!args.ephemeral).then_some(args.data_dir);
+    let console = Console::new(args.output);
+    let from = match &args.from {
+        Some(file) => {
+            let beside_data = args
+                .data_dir
+                .as_deref()
+                .unwrap_or(Path::new(DEFAULT_DATA_DIR));
+            let key_files = args.secrets_dir.unwrap_or(beside_data.join("secrets"));
+            Some(Arc::new(Snapshot::read(file)?.with_key_files(&key_files)))
+        }
+        None => None,
+    };
+    let data_dir = args.data_dir.filter(|_| !args.ephemeral);
     let tls = args.tls.prepare(data_dir.as_deref())?;
     let gallery = Arc::<Gallery>::default();
     let options = UpOptions {
@@ -144,7 +183,10 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         listen: args.listen,
         public: args.public,
         record: args.record.clone(),
-        seed: args.seed,
+        seed: args.seed_file,
+        from,
+        allow_reset: args.allow_reset,
+        profile: args.profile.as_deref().and_then(Profile::from_name),
         throttle: args.throttle,
         audit: AuditFiles {
             records: args.audit,
@@ -186,11 +228,14 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
                 if args.open {
                     open_in_browser(console, &page);
                 }
+                console.event(&addresses(&cluster, tls.as_ref(), args.others.is_some()));
                 console.say(format!(
                     "{} every region has a leader. Ctrl-C stops the cluster.",
                     good("ready:")
                 ));
             }
+            // A program would wait for the line of JSON for ever.
+            Err(error) if console.is_json() => return Err(error),
             Err(error) => console.say(format!("{error:#}; set MERIDIAN_LOG=info to see more")),
         }
         std::future::pending::<anyhow::Result<()>>().await
@@ -278,7 +323,7 @@ fn advise(error: anyhow::Error, listen: SocketAddr, data_dir: Option<&Path>) -> 
         // The error names the port of a node, which the user has not chosen.
         return advice(
             OpenToAnybody(listen.to_string()).to_string(),
-            "add --public if that is meant, or a --seed with `authorization: enforced`",
+            "add --public if that is meant, or a --seed-file with `authorization: enforced`",
         );
     }
     let in_use = error.chain().find_map(|cause| {

@@ -1,10 +1,13 @@
 //! What `meridian up` says once its cluster runs.
 
+use std::ffi::OsString;
 use std::net::SocketAddr;
 
-use meridian_node::RunningCluster;
+use meridian_node::{RegionPlace, RunningCluster};
+use serde_json::{Map, Value, json};
 
 use crate::commands::test::verdict::shell_word;
+use crate::commands::up::reached;
 use crate::commands::up::tls::Tls;
 use crate::console::{Console, bad, bold, dim};
 use crate::table::Table;
@@ -41,43 +44,76 @@ pub fn introduce(
         ]);
     }
     console.table(&table);
-    let first = cluster
-        .regions()
-        .first()
-        .map(|region| region.name.to_string());
     console.say("");
     console.say(dim(match cluster.is_open() {
         true => "# for any AWS SDK and the AWS CLI, with any credentials",
         false => "# for any AWS SDK and the AWS CLI, with an access key of the seed",
     }));
-    let scheme = if tls.is_some() { "https" } else { "http" };
-    let place = cluster.front_door();
-    let all = if has_others { &[""][..] } else { &[] };
-    for service in ["_KMS", "_STS", "_IAM"].iter().chain(all) {
-        console.say(format!(
-            "export AWS_ENDPOINT_URL{service}={scheme}://{place}"
-        ));
-    }
-    if cluster.is_open() {
-        console.say("export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test");
-    }
-    console.say(format!(
-        "export AWS_DEFAULT_REGION={}",
-        first.unwrap_or_default()
-    ));
-    if let Some(file) = tls.and_then(|tls| tls.trusted.as_ref()) {
-        for variable in TRUST_VARIABLES {
-            console.say(format!(
-                "export {variable}={}",
-                shell_word(file.as_os_str())
-            ));
-        }
+    for line in environment(cluster, cluster.front_door(), tls, has_others) {
+        let words = line
+            .iter()
+            .map(|(name, value)| format!("{name}={}", shell_word(value)));
+        console.say(format!("export {}", words.collect::<Vec<_>>().join(" ")));
     }
     if !front_door.ends_with(":4599") {
         console.say(dim("# for the meridian commands"));
         console.say(format!("export MERIDIAN_ENDPOINT={front_door}"));
     }
     console.say("");
+}
+
+/// The same for a program: the endpoints, and the variables that point clients at them.
+pub fn addresses(cluster: &RunningCluster, tls: Option<&Tls>, has_others: bool) -> Value {
+    let front_door = reached(cluster.front_door());
+    let variables = environment(cluster, front_door, tls, has_others).concat();
+    let variables = variables.into_iter();
+    let mut variables: Map<String, Value> = variables
+        .map(|(name, value)| (name.to_owned(), value.to_string_lossy().into()))
+        .collect();
+    variables.insert("MERIDIAN_ENDPOINT".into(), url(front_door).into());
+    let region = |region: &RegionPlace| {
+        let nodes: Vec<String> = region
+            .nodes
+            .iter()
+            .map(|it| url(reached(it.address)))
+            .collect();
+        json!({"name": region.name, "endpoint": url(reached(region.address)), "nodes": nodes})
+    };
+    let regions: Vec<Value> = cluster.regions().iter().map(region).collect();
+    json!({"endpoint": url(front_door), "regions": regions, "environment": variables})
+}
+
+/// The variables for AWS clients, grouped into the lines that the banner prints.
+fn environment(
+    cluster: &RunningCluster,
+    front_door: SocketAddr,
+    tls: Option<&Tls>,
+    has_others: bool,
+) -> Vec<Vec<(&'static str, OsString)>> {
+    let scheme = if tls.is_some() { "https" } else { "http" };
+    let endpoint = OsString::from(format!("{scheme}://{front_door}"));
+    let services = [
+        "AWS_ENDPOINT_URL_KMS",
+        "AWS_ENDPOINT_URL_STS",
+        "AWS_ENDPOINT_URL_IAM",
+    ];
+    let services = services
+        .into_iter()
+        .chain(has_others.then_some("AWS_ENDPOINT_URL"));
+    let mut lines: Vec<_> = services
+        .map(|name| vec![(name, endpoint.clone())])
+        .collect();
+    if cluster.is_open() {
+        let credentials = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
+        lines.push(credentials.map(|name| (name, "test".into())).into());
+    }
+    if let Some(first) = cluster.regions().first() {
+        lines.push(vec![("AWS_DEFAULT_REGION", first.name.as_str().into())]);
+    }
+    if let Some(file) = tls.and_then(|tls| tls.trusted.as_ref()) {
+        lines.extend(TRUST_VARIABLES.map(|name| vec![(name, file.into())]));
+    }
+    lines
 }
 
 /// What is open to whom.

@@ -1,0 +1,85 @@
+//! A snapshot of a whole cluster: the state of every region at one instant, and the secrets that
+//! open it if they are in no key file.
+
+mod file;
+mod secrets;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use meridian_crypto::{ClusterSecret, RootKey};
+use meridian_kms::{Region, RegionName};
+
+use crate::start::process::Process;
+use crate::start::region_states::States;
+
+/// A saved cluster. It has no `Debug`, because it may hold secrets.
+pub struct Snapshot {
+    /// Whether the cluster checked signatures, against the principals of its seed file.
+    pub(crate) is_enforced: bool,
+    cluster_secret: Option<ClusterSecret>,
+    regions: Vec<SavedRegion>,
+    /// The directory with the secrets that it lacks.
+    key_files: Option<PathBuf>,
+}
+
+struct SavedRegion {
+    state: Arc<Region>,
+    /// Identify the root key and the cluster's secret that the state is sealed under.
+    check_values: [[u8; 8]; 2],
+    root_key: Option<RootKey>,
+}
+
+impl Snapshot {
+    /// These states of the regions of a process, without secrets. Other regions are empty.
+    pub(crate) fn sealed(process: &Process, states: &States) -> Snapshot {
+        let region = |name: RegionName| SavedRegion {
+            check_values: secrets::check_values(&process.secrets, &name),
+            state: match states.get(&name) {
+                Some(state) => state.clone(),
+                None => Arc::new(Region::new(name)),
+            },
+            root_key: None,
+        };
+        Snapshot {
+            is_enforced: process.access.is_enforced(),
+            cluster_secret: None,
+            regions: process.directory.names().into_iter().map(region).collect(),
+            key_files: None,
+        }
+    }
+
+    /// Its regions, in the order of the cluster that was saved.
+    pub fn regions(&self) -> Vec<RegionName> {
+        let names = self.regions.iter().map(|it| it.state.name());
+        names.cloned().collect()
+    }
+
+    /// The number of keys in all regions. Each replica counts.
+    pub fn key_count(&self) -> usize {
+        self.regions.iter().map(|it| it.state.keys().len()).sum()
+    }
+
+    /// Whether it holds any secret in the clear.
+    pub fn has_secrets(&self) -> bool {
+        self.cluster_secret.is_some() || self.regions.iter().any(|it| it.root_key.is_some())
+    }
+
+    /// Whether a cluster can start from it only with the key files of the cluster that was saved.
+    pub fn needs_key_files(&self) -> bool {
+        self.cluster_secret.is_none() || self.regions.iter().any(|it| it.root_key.is_none())
+    }
+
+    /// Names the directory with those key files. The default is `secrets` in the data directory of
+    /// the new cluster.
+    #[must_use]
+    pub fn with_key_files(self, directory: &Path) -> Snapshot {
+        let key_files = Some(directory.to_owned());
+        Snapshot { key_files, ..self }
+    }
+
+    pub(crate) fn states(&self) -> States {
+        let states = self.regions.iter().map(|it| it.state.clone());
+        states.map(|it| (it.name().clone(), it)).collect()
+    }
+}

@@ -1,0 +1,118 @@
+//! Which secrets a snapshot holds, and where a cluster that starts from it finds the others.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use meridian_crypto::{ClusterSecret, RootKey, Vault};
+use meridian_kms::RegionName;
+
+use crate::snapshot::Snapshot;
+use crate::start::cluster_secrets::{ClusterSecrets, secrets_dir};
+use crate::start::secrets::{
+    cluster_secret_file, create_key_file, read_cluster_secret, read_root_key, root_key_file,
+};
+
+const NAME_KEY_FILES: &str = "pass the `secrets` directory inside the data directory of the \
+                              cluster that was saved, with --secrets-dir";
+
+pub fn check_values(secrets: &ClusterSecrets, region: &RegionName) -> [[u8; 8]; 2] {
+    Vault::new(region.as_str(), secrets.root(region), secrets.cluster()).check_values()
+}
+
+impl Snapshot {
+    /// Adds the secrets of an ephemeral cluster. If that cluster started from a snapshot, the secrets
+    /// that it read from key files are left out.
+    pub(crate) fn add_secrets(&mut self, secrets: &ClusterSecrets, from: Option<&Snapshot>) {
+        if from.is_none_or(|from| from.cluster_secret.is_some()) {
+            self.cluster_secret = Some(secrets.cluster());
+        }
+        for region in &mut self.regions {
+            let name = region.state.name();
+            let mut earlier = from.iter().flat_map(|from| &from.regions);
+            if !earlier.any(|it| it.state.name() == name && it.root_key.is_none()) {
+                region.root_key = Some(secrets.root(name));
+            }
+        }
+    }
+
+    /// The secrets for a cluster of these regions that starts from this snapshot. With a data
+    /// directory, they are written to its key files.
+    ///
+    /// # Errors
+    /// A key file is missing, belongs to another cluster, or cannot be written.
+    pub(crate) fn open_secrets(
+        &self,
+        data_dir: Option<&Path>,
+        regions: &[RegionName],
+    ) -> anyhow::Result<ClusterSecrets> {
+        let saved = self.find_secrets(data_dir)?;
+        if let Some(region) = self.not_opened_by(&saved) {
+            anyhow::bail!(
+                "the key files are not those that sealed {region} in the snapshot: {NAME_KEY_FILES}"
+            );
+        }
+        let names = self.regions();
+        let Some(data_dir) = data_dir else {
+            for region in regions.iter().filter(|it| !names.contains(it)) {
+                saved.add(None, region)?;
+            }
+            return Ok(saved);
+        };
+        let directory = secrets_dir(data_dir);
+        create_key_file(&cluster_secret_file(&directory), saved.cluster().as_bytes())?;
+        for name in &names {
+            create_key_file(
+                &root_key_file(&directory, name),
+                saved.root(name).as_bytes(),
+            )?;
+        }
+        let secrets = ClusterSecrets::open(Some(data_dir), regions)?;
+        ensure!(
+            self.not_opened_by(&secrets).is_none(),
+            "{} has the key files of another cluster than the snapshot: choose another data \
+             directory",
+            directory.display()
+        );
+        Ok(secrets)
+    }
+
+    /// Each secret from the snapshot itself, or else from its key file.
+    fn find_secrets(&self, data_dir: Option<&Path>) -> anyhow::Result<ClusterSecrets> {
+        let directory = self.key_files.clone().or(data_dir.map(secrets_dir));
+        let existing = |file: Option<PathBuf>| {
+            let missing = match &file {
+                Some(file) => format!("{} does not exist", file.display()),
+                None => "no key files were given".to_owned(),
+            };
+            file.filter(|it| it.exists()).with_context(|| {
+                format!("the snapshot holds sealed material only, and {missing}: {NAME_KEY_FILES}")
+            })
+        };
+        let directory = directory.as_deref();
+        let cluster = match &self.cluster_secret {
+            Some(secret) => {
+                ClusterSecret::from_bytes(secret.as_bytes()).context("a secret has 32 bytes")?
+            }
+            None => read_cluster_secret(&existing(directory.map(cluster_secret_file))?)?,
+        };
+        let mut roots = Vec::with_capacity(self.regions.len());
+        for region in &self.regions {
+            let name = region.state.name();
+            let root = match &region.root_key {
+                Some(key) => {
+                    RootKey::from_bytes(key.as_bytes()).context("a root key has 32 bytes")?
+                }
+                None => read_root_key(&existing(directory.map(|it| root_key_file(it, name)))?)?,
+            };
+            roots.push((name.clone(), root));
+        }
+        Ok(ClusterSecrets::of(&cluster, &roots))
+    }
+
+    /// The first region that is sealed under other secrets than these.
+    fn not_opened_by(&self, secrets: &ClusterSecrets) -> Option<&RegionName> {
+        let mut regions = self.regions.iter();
+        let other = regions.find(|it| check_values(secrets, it.state.name()) != it.check_values);
+        other.map(|it| it.state.name())
+    }
+}

@@ -3,7 +3,7 @@
 use meridian_proto::v1::Calls;
 
 use crate::odds::Odds;
-use crate::{At, Effect, Fault, Faults, delay};
+use crate::{At, Effect, Fault, Faults, delay, key_names};
 
 /// One call, as the front door sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,8 +11,8 @@ pub struct IncomingCall<'a> {
     pub region: &'a str,
     /// AWS's name of the operation.
     pub operation: &'a str,
-    /// The key, if the call names one.
-    pub key_id: Option<&'a str>,
+    /// The IDs and aliases of the keys that it uses.
+    pub key_names: &'a [String],
     pub account: &'a str,
 }
 
@@ -30,6 +30,13 @@ pub struct CallEffects {
 }
 
 impl Faults {
+    /// Whether a fault is limited to the calls of one key. If not, [`IncomingCall::key_names`]
+    /// may stay empty.
+    pub fn filters_calls_by_key(&self, now_ms: i64) -> bool {
+        let mut places = self.iter(now_ms).map(|it| &it.at);
+        places.any(|at| matches!(at, At::Calls(calls) if calls.key_id.is_some()))
+    }
+
     /// Decides about a call that comes to a region's front door now.
     pub fn call_effects(
         &self,
@@ -76,7 +83,7 @@ impl Fault {
         };
         region == call.region
             && is(operation, Some(call.operation))
-            && is(key_id, call.key_id)
+            && key_names::matches(key_id.as_deref(), call.key_names)
             && is(account, Some(call.account))
     }
 }
@@ -93,7 +100,7 @@ mod tests {
     const CALL: IncomingCall<'static> = IncomingCall {
         region: "us-east-1",
         operation: "Encrypt",
-        key_id: Some("k"),
+        key_names: &[],
         account: "000000000000",
     };
 
@@ -119,28 +126,33 @@ mod tests {
             let effects = faults.call_effects(&call, now_ms, &mut Counting::default());
             effects.refuse.as_ref() == Some(&code)
         };
-        assert!(refused(CALL, 9));
+        let names = ["k".to_owned()];
+        let call = IncomingCall {
+            key_names: &names,
+            ..CALL
+        };
+        assert!(refused(call, 9));
         for other in [
             IncomingCall {
                 region: "eu-west-1",
-                ..CALL
+                ..call
             },
             IncomingCall {
                 operation: "Decrypt",
-                ..CALL
+                ..call
             },
             IncomingCall {
-                key_id: None,
-                ..CALL
+                key_names: &[],
+                ..call
             },
             IncomingCall {
                 account: "111111111111",
-                ..CALL
+                ..call
             },
         ] {
             assert!(!refused(other, 9), "{other:?}");
         }
-        assert!(!refused(CALL, 10), "the fault has ended");
+        assert!(!refused(call, 10), "the fault has ended");
     }
 
     fn lost_of_six(when: When) -> [bool; 6] {

@@ -7,12 +7,13 @@ use meridian_proto::v1::{Delay, Keys};
 
 use crate::delay::draw_ms;
 use crate::odds::Odds;
-use crate::{At, Effect, Fault, Faults};
+use crate::{At, Effect, Fault, Faults, key_names};
 
 /// A fact that is about to leave its author.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FactSummary {
-    pub key_id: String,
+    /// The ID and the aliases of the key.
+    pub key_names: Vec<String>,
     /// The phases that the peer would end, or help to end, once it knows.
     pub ends: Vec<Phase>,
     /// Imported materials that the author says to hold.
@@ -26,7 +27,7 @@ impl FactSummary {
     /// (`creates`), Updating (`hands_over`) or the preparation of a rotation
     /// (`prepares`) at its receiver.
     pub fn new<I: ToString>(
-        key_id: &impl ToString,
+        key_names: Vec<String>,
         (creates, hands_over, prepares): (bool, bool, bool),
         held: impl IntoIterator<Item = I>,
         waiting: impl IntoIterator<Item = I>,
@@ -39,7 +40,7 @@ impl FactSummary {
         let ended = ends.into_iter().filter(|(ends, _)| *ends);
         let texts = |id: I| id.to_string();
         FactSummary {
-            key_id: key_id.to_string(),
+            key_names,
             ends: ended.map(|(_, phase)| phase).collect(),
             held: held.into_iter().map(texts).collect(),
             waiting: waiting.into_iter().map(texts).collect(),
@@ -47,9 +48,9 @@ impl FactSummary {
     }
 
     /// What a region has to say to itself before a rotation of this key can end.
-    pub fn of_own_preparation(key_id: &impl ToString) -> FactSummary {
+    pub fn of_own_preparation(key_names: Vec<String>) -> FactSummary {
         let nothing = std::iter::empty::<String>;
-        FactSummary::new(key_id, (false, false, true), nothing(), nothing())
+        FactSummary::new(key_names, (false, false, true), nothing(), nothing())
     }
 }
 
@@ -140,7 +141,7 @@ impl Fault {
         else {
             return false;
         };
-        if key_id.as_ref().is_some_and(|key_id| *key_id != fact.key_id) {
+        if !key_names::matches(key_id.as_deref(), &fact.key_names) {
             return false;
         }
         match &self.effect {
@@ -184,7 +185,7 @@ mod tests {
 
     fn fact() -> FactSummary {
         FactSummary {
-            key_id: "k".into(),
+            key_names: vec!["k".into()],
             ..FactSummary::default()
         }
     }
@@ -226,7 +227,7 @@ mod tests {
     fn a_key_in_one_region_prepares_there() {
         let phase = Phase::Prepare.into();
         let faults = at_keys(Some("k"), None, Effect::Stretch(Stretch { phase }));
-        let prepare = FactSummary::of_own_preparation(&"k");
+        let prepare = FactSummary::of_own_preparation(vec!["k".into()]);
         assert!(withholds(&faults, (EU, EU), &prepare, 0));
         assert!(!withholds(&faults, (US, US), &prepare, 0));
     }

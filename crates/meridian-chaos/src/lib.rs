@@ -15,6 +15,7 @@ mod fault;
 mod faults;
 #[cfg(test)]
 mod fixture;
+mod key_names;
 mod link_effects;
 mod odds;
 mod profile;
@@ -28,6 +29,7 @@ pub use condition::{Condition, ProposalFate};
 pub use fact_summary::FactSummary;
 pub use fault::{Fault, When};
 pub use faults::Faults;
+pub use key_names::{call_key_names, key_names, short_key_name};
 pub use link_effects::LinkEffects;
 pub use meridian_proto::FaultKind;
 pub use meridian_proto::v1::fault::{At, Effect};

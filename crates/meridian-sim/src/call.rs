@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use meridian_chaos::{At, CallEffects, Effect, Staleness};
+use meridian_chaos::{CallEffects, Effect, Staleness, call_key_names};
 use meridian_kms::{AccountId, Consistency, Request, Response};
 use meridian_serving::{CallError, pass_on, refusal_by_fault};
 
 use crate::event::Event;
+use crate::planning::caller;
 use crate::planted::Planted;
 use crate::world::{Chance, World};
 
@@ -97,12 +98,17 @@ impl World {
             coverage: &mut self.coverage,
             queue: &mut self.queue,
         };
-        let mut faults = self.faults.iter(self.now_ms);
-        let key_id = faults.any(|it| names_a_key(&it.at));
+        let key_names = match self.faults.filters_calls_by_key(self.now_ms) {
+            true => {
+                let view = self.groups[call.region].view(call.node);
+                call_key_names(view, &caller(call.account), &call.request)
+            }
+            false => Vec::new(),
+        };
         let asked = meridian_chaos::IncomingCall {
             region: self.names[call.region].as_str(),
             operation: call.request.operation().name(),
-            key_id: key_id.then(|| call.request.named_key()).flatten(),
+            key_names: &key_names,
             account: ACCOUNT,
         };
         self.faults.call_effects(&asked, self.now_ms, &mut chance)
@@ -190,9 +196,4 @@ impl World {
         let mut others = self.names.iter().filter(|it| it.as_str() != here);
         others.all(|there| bad(there.as_str()))
     }
-}
-
-/// Does a fault at the front door strike the calls of one key?
-fn names_a_key(at: &At) -> bool {
-    matches!(at, At::Calls(calls) if calls.key_id.is_some())
 }

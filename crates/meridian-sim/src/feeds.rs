@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use meridian_chaos::FactSummary;
+use meridian_chaos::{FactSummary, key_names};
 use meridian_kms::About;
 use meridian_kms::{Change, Standing};
 
@@ -74,8 +74,9 @@ impl World {
                 coverage: &mut self.coverage,
                 queue: &mut self.queue,
             };
-            let mut withheld =
-                |about: &About| faults.withholds(way, &summary_of(about), virtual_ms, &mut chance);
+            let mut withheld = |about: &About| {
+                faults.withholds(way, &summary_of(view, about), virtual_ms, &mut chance)
+            };
             let withheld: Option<&mut dyn FnMut(&About) -> bool> = match faults.is_empty() {
                 true => None,
                 false => Some(&mut withheld),
@@ -239,7 +240,8 @@ impl World {
 }
 
 /// What a fault wants to know of a fact.
-fn summary_of(about: &About) -> FactSummary {
+fn summary_of(region: &meridian_kms::Region, about: &About) -> FactSummary {
     let ends = (about.creates, about.hands_over, about.prepares);
-    FactSummary::new(&about.key.id, ends, &about.held, &about.waiting)
+    let names = key_names(region, &about.key);
+    FactSummary::new(names, ends, &about.held, &about.waiting)
 }

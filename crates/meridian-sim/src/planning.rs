@@ -190,7 +190,7 @@ struct Surroundings<'a> {
 }
 
 /// Who calls: the client that all are, or the root of another account.
-fn caller(account: Option<AccountId>) -> Caller {
+pub(crate) fn caller(account: Option<AccountId>) -> Caller {
     let principal = match account {
         Some(account) => format!("arn:aws:iam::{account}:root"),
         None => format!("arn:aws:iam::{ACCOUNT}:user/client"),

@@ -1,6 +1,6 @@
 //! The leader waits until something falls due in its region, and proposes it.
 
-use meridian_chaos::FactSummary;
+use meridian_chaos::{FactSummary, key_names};
 use meridian_kms::{Change, KeyRef};
 
 use crate::event::{Event, Origin};
@@ -42,7 +42,7 @@ impl World {
         let (faults, virtual_ms) = (&self.faults, self.now_ms);
         let here = self.names[region].as_str();
         let is_held_back = |key: &KeyRef| {
-            let preparation = FactSummary::of_own_preparation(&key.id);
+            let preparation = FactSummary::of_own_preparation(key_names(&view, key));
             faults.withholds((here, here), &preparation, virtual_ms, &mut chance)
         };
         let changes = view.plan_due(now, is_held_back, &group.vault, &mut group.entropy);

@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use meridian_chaos::FactSummary;
+use meridian_chaos::{FactSummary, key_names};
 use meridian_crypto::OsEntropy;
 use meridian_kms::{About, Acknowledgement, Change, Feeding, Region, RegionName, Standing};
 use tokio::task::JoinSet;
@@ -119,7 +119,7 @@ fn next_push(
 ) -> Option<(Vec<u64>, Push)> {
     let mut withheld = |about: &About| {
         let way = (core.region.as_str(), peer.as_str());
-        core.faults.withholds(way, &summary_of(about))
+        core.faults.withholds(way, &summary_of(region, about))
     };
     let withheld: Option<&mut dyn FnMut(&About) -> bool> = match core.faults.is_calm() {
         true => None,
@@ -139,9 +139,10 @@ fn next_push(
 }
 
 /// The properties of a fact that a fault can depend on.
-fn summary_of(about: &About) -> FactSummary {
+fn summary_of(region: &Region, about: &About) -> FactSummary {
     let ends = (about.creates, about.hands_over, about.prepares);
-    FactSummary::new(&about.key.id, ends, &about.held, &about.waiting)
+    let names = key_names(region, &about.key);
+    FactSummary::new(names, ends, &about.held, &about.waiting)
 }
 
 /// Commits what the peer has acknowledged. If that fails, the facts are sent again, which is

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_chaos::FactSummary;
+use meridian_chaos::{FactSummary, key_names};
 use meridian_crypto::OsEntropy;
 use meridian_kms::{KeyRef, Region};
 
@@ -45,7 +45,7 @@ async fn tick(core: &Core) {
                 let now = core.now(&region);
                 let changes = region.plan_due(
                     now,
-                    |key| is_held_back(core, key),
+                    |key| is_held_back(core, &region, key),
                     &core.vault,
                     &mut OsEntropy,
                 );
@@ -71,9 +71,9 @@ async fn tick(core: &Core) {
 }
 
 /// Whether a fault stretches the rotation of a key.
-fn is_held_back(core: &Core, key: &KeyRef) -> bool {
+fn is_held_back(core: &Core, region: &Region, key: &KeyRef) -> bool {
     let here = core.region.as_str();
-    let preparation = FactSummary::of_own_preparation(&key.id);
+    let preparation = FactSummary::of_own_preparation(key_names(region, key));
     core.faults.withholds((here, here), &preparation)
 }
 

@@ -365,7 +365,8 @@ impl PeerServer {
     fn expiry(&self, request: &v1::ExpireMaterialRequest) -> Result<Change, Status> {
         let region = self.core.view.applied();
         let mut keys = region.keys().values();
-        let key = keys.find(|key| key.key.id.to_string() == request.key_id);
+        let wanted = meridian_chaos::short_key_name(&request.key_id).to_owned();
+        let key = keys.find(|key| meridian_chaos::key_names(&region, &key.key).contains(&wanted));
         let key = key.filter(|key| key.shared.origin == Origin::External);
         let materials = key.iter().flat_map(|key| key.shared.materials.iter().rev());
         let mut held = materials.filter(|it| key.is_some_and(|key| key.sealed(&it.id).is_some()));

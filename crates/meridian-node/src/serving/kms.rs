@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
 use meridian_api::{AuditContext, CallError, Kms};
-use meridian_chaos::{CallEffects, IncomingCall, Staleness};
+use meridian_chaos::{CallEffects, IncomingCall, Staleness, call_key_names};
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
     Caller, KeyRef, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Request, Response,
@@ -18,6 +18,7 @@ use meridian_serving::{
     Attempt, Views as _, may_answer_at_once, pass_on, refusal_by_fault, serve, serve_at_leader,
 };
 
+use crate::clock::machine_now_ms;
 use crate::core::Core;
 use crate::serving::client_call::ClientCall;
 use crate::serving::iam;
@@ -145,11 +146,19 @@ impl NodeKms {
         if faults.is_calm() {
             return None;
         }
-        let (account, key_id) = (caller.account.to_string(), request.named_key());
+        let account = caller.account.to_string();
+        let by_key = faults
+            .follow()
+            .borrow()
+            .filters_calls_by_key(machine_now_ms());
+        let key_names = match by_key {
+            true => call_key_names(&self.core.view.applied(), caller, request),
+            false => Vec::new(),
+        };
         Some(faults.call_effects(&IncomingCall {
             region: self.core.region.as_str(),
             operation: request.operation().name(),
-            key_id,
+            key_names: &key_names,
             account: &account,
         }))
     }

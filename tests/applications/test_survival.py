@@ -76,9 +76,10 @@ def test_a_program_that_hangs_is_ended_with_all_that_it_started(run, tmp_path):
 
 def test_a_trouble_that_the_cluster_refuses_ends_the_program(run, tmp_path):
     script = f"echo $$ > {tmp_path}/pid; exec sleep 600"
-    finished = run("--trouble", "cut us-east-1 mars-1 at 1s", "--", "sh", "-c", script)
+    trouble = "expire-material us-east-1 --key alias/none at 1s"
+    finished = run("--trouble", trouble, "--", "sh", "-c", script)
     assert finished.returncode == 2, finished.stderr
-    assert "mars-1" in finished.stderr
+    assert "has no such imported material" in finished.stderr
     pid = (tmp_path / "pid").read_text().strip()
     eventually(lambda: os.path.exists(f"/proc/{pid}"), False)
 

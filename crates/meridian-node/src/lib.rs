@@ -30,6 +30,7 @@ pub use recorder::verdict::Verdict;
 pub use serving::xks_proxies::XksSettings;
 pub use start::bystander::{ArrivingCall, BeforeCall, Bystander};
 pub use start::config::{Fsync, NodeConfig, NodeOverrides, Peer, TlsFiles};
+pub use start::machine_limits::keep_hard_core_limit;
 pub use start::places::{NodePlace, RegionPlace};
 pub use start::process::OpenToAnybody;
 pub use start::secrets::{create_certificates, create_secrets, refuse_public, renew_certificates};

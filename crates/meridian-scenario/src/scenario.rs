@@ -124,6 +124,17 @@ impl From<Lags> for Profile {
     }
 }
 
+impl From<Profile> for Lags {
+    fn from(profile: Profile) -> Lags {
+        match profile {
+            Profile::Instant => Lags::Instant,
+            Profile::AwsTypical => Lags::AwsTypical,
+            Profile::AwsWorst => Lags::AwsWorst,
+            Profile::Adversarial => Lags::Adversarial,
+        }
+    }
+}
+
 /// Where a key's material comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

@@ -9,7 +9,7 @@ fn run_all(seeds: std::ops::Range<u64>) -> Batch {
     for seed in seeds {
         let report = run(&Plan::new(seed));
         if let Some(violation) = &report.verdict.violation {
-            panic!("{violation:?}\nreplay: meridian simulate --seed {seed}");
+            panic!("{violation:?}\nreplay: meridian simulate --random-seed {seed}");
         }
         batch.add(&report);
     }

@@ -4,18 +4,13 @@
 use std::net::SocketAddr;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+pub use meridian_harness::client::{DEFAULT_ENDPOINT, DEFAULT_REGIONS};
 
+use crate::client::Cluster;
 use crate::commands::{
-    chaos, clock, demo, hunt, judge, key, node, replay, run, scenario, secrets, simulate, status,
-    test, up, verdict,
+    chaos, clock, demo, env, hunt, judge, key, node, replay, run, scenario, secrets, simulate,
+    status, test, up, verdict,
 };
-
-/// Where a client looks for a cluster when nobody says otherwise: the front
-/// door that `meridian up` opens.
-pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:4599";
-
-/// The regions of a cluster when nobody says otherwise, the first one first.
-pub const DEFAULT_REGIONS: [&str; 3] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
 
 /// Reads where a front door shall listen: an address, or a port of this machine.
 pub fn listen_address(text: &str) -> Result<SocketAddr, String> {
@@ -25,6 +20,13 @@ pub fn listen_address(text: &str) -> Result<SocketAddr, String> {
             .parse()
             .map_err(|_| "write it like 127.0.0.1:4599, or only the port".into()),
     }
+}
+
+/// Reads a URL that begins with `http://`.
+pub fn plain_url(text: &str) -> Result<http::Uri, String> {
+    let url: Option<http::Uri> = text.parse().ok();
+    let url = url.filter(|it| it.scheme_str() == Some("http") && it.path() == "/");
+    url.ok_or_else(|| "write it like http://127.0.0.1:4566".into())
 }
 
 #[derive(Parser)]
@@ -48,10 +50,13 @@ pub enum Command {
     Up(up::UpArgs),
     /// Run the tests of an application in a cluster of their own, and say whether it survives
     Test(test::TestArgs),
-    /// Find the troubles that an application does not survive
+    /// Find the faults that an application does not survive
     Hunt(hunt::HuntArgs),
     /// Start a program for which AWS KMS is a running cluster, whatever the program can be told
     Run(run::RunArgs),
+    /// Print the environment variables that point a program at a cluster and away from your AWS
+    /// account, as JSON
+    Env(env::EnvArgs),
     /// Run one node of a cluster of many processes
     Node(node::NodeArgs),
     /// Create the key files that the nodes of a cluster share
@@ -91,13 +96,12 @@ impl Command {
             Self::Replay(args) => args.how.output,
             Self::Judge(args) => args.output,
             Self::Verdict(args) => args.client.output,
-            Self::Up(_)
-            | Self::Test(_)
-            | Self::Hunt(_)
-            | Self::Run(_)
-            | Self::Node(_)
-            | Self::Secrets(_)
-            | Self::Demo(_) => OutputFormat::Table,
+            Self::Test(args) => args.output,
+            Self::Hunt(args) => args.output,
+            Self::Env(_) => OutputFormat::Json,
+            Self::Up(_) | Self::Run(_) | Self::Node(_) | Self::Secrets(_) | Self::Demo(_) => {
+                OutputFormat::Table
+            }
         }
     }
 }
@@ -121,6 +125,14 @@ pub struct ClientArgs {
     /// Format of standard output
     #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Table)]
     pub output: OutputFormat,
+}
+
+impl ClientArgs {
+    /// # Errors
+    /// The URL or the account is invalid, or nothing answers.
+    pub async fn connect(&self) -> anyhow::Result<Cluster> {
+        Cluster::connect_to(&self.endpoint, self.account.as_deref()).await
+    }
 }
 
 /// Who reads the answer.

@@ -3,6 +3,7 @@
 pub mod chaos;
 pub mod clock;
 pub mod demo;
+pub mod env;
 pub mod hunt;
 pub mod judge;
 pub mod key;
@@ -29,6 +30,7 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Test(args) => test::run(args).await,
         Command::Hunt(args) => hunt::run(args).await,
         Command::Run(args) => run::run(args).await,
+        Command::Env(args) => env::run(&args),
         Command::Node(args) => node::run(args).await,
         Command::Secrets(args) => secrets::run(&args),
         Command::Key(args) => key::run(args).await,

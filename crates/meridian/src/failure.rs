@@ -3,46 +3,12 @@
 use std::fmt;
 use std::process::ExitCode;
 
+pub use meridian_harness::{Advice, Interrupted, advice};
 use serde_json::json;
 
 use crate::call_failed::CallFailed;
 use crate::cli::OutputFormat;
 use crate::console::{bad, bold};
-
-/// A failure that already knows what to do about it.
-#[derive(Debug)]
-pub struct Advice {
-    pub failure: String,
-    pub hint: String,
-}
-
-/// A failure with what to do about it.
-pub fn advice(failure: impl Into<String>, hint: impl Into<String>) -> anyhow::Error {
-    anyhow::Error::new(Advice {
-        failure: failure.into(),
-        hint: hint.into(),
-    })
-}
-
-impl fmt::Display for Advice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.failure)
-    }
-}
-
-impl std::error::Error for Advice {}
-
-/// The user pressed Ctrl-C, or the process was asked to end.
-#[derive(Debug)]
-pub struct Interrupted;
-
-impl fmt::Display for Interrupted {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("interrupted")
-    }
-}
-
-impl std::error::Error for Interrupted {}
 
 /// Everything has been said; the process ends with this code.
 #[derive(Debug)]
@@ -84,6 +50,9 @@ pub fn report(error: &anyhow::Error, format: OutputFormat) -> ExitCode {
     if let Some(EndWith(code)) = error.downcast_ref() {
         return ExitCode::from(*code);
     }
+    // An interruption is no reason why a test could not run.
+    let interrupted = error.is::<Interrupted>().then(|| Interrupted.into());
+    let error = interrupted.as_ref().unwrap_or(error);
     match format {
         OutputFormat::Json => anstream::eprintln!("{:#}", document(error)),
         OutputFormat::Table => {
@@ -94,7 +63,7 @@ pub fn report(error: &anyhow::Error, format: OutputFormat) -> ExitCode {
         }
     }
     if error.downcast_ref::<Interrupted>().is_some() {
-        return ExitCode::from(130);
+        return ExitCode::from(Interrupted::EXIT_CODE);
     }
     match error.downcast_ref::<CouldNotRun>() {
         Some(CouldNotRun) => ExitCode::from(2),

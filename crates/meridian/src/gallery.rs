@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Instant, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
+use meridian_harness::{Connection, Control, Interrupt, Plan, RunResult, Status, Target};
 use meridian_node::{Replays, RunningCluster};
 use meridian_scenario::Scenario;
 use meridian_scenario::action::Action;
@@ -11,17 +12,15 @@ use meridian_sim::scenario::{RunOptions, perform};
 use serde_json::{Value, json};
 
 use crate::cli::OutputFormat;
-use crate::client::Cluster;
 use crate::commands::scenario::perform::{cases, report};
 use crate::console::Console;
-use crate::failure::Interrupted;
-use crate::live::{Inside, Performed, Stage, perform_on};
+use crate::progress::printer;
 use crate::replays::{self, Replay};
 
 #[derive(Default)]
 pub struct Gallery {
     /// The cluster that it plays on, once that runs.
-    cluster: OnceLock<(Cluster, Inside)>,
+    cluster: OnceLock<Connection>,
     list: OnceLock<Value>,
     last: Arc<Mutex<Option<Play>>>,
 }
@@ -29,7 +28,7 @@ pub struct Gallery {
 struct Play {
     name: &'static str,
     began: Instant,
-    stage: Stage,
+    control: Control,
     /// How it ended, in words.
     end: Option<String>,
 }
@@ -39,12 +38,10 @@ impl Gallery {
     ///
     /// # Errors
     /// It cannot be reached.
-    pub async fn opens(&self, cluster: &RunningCluster, endpoint: &str) -> anyhow::Result<()> {
-        let connected = Cluster::connect_to(endpoint, None).await?;
-        let connected = connected.into_bystander(cluster);
-        let inside = Inside::of(cluster, &connected)?;
+    pub async fn opens(&self, cluster: &RunningCluster) -> anyhow::Result<()> {
+        let connection = Connection::local(cluster).await?;
         // Nobody opens it twice.
-        let _ = self.cluster.set((connected, inside));
+        let _ = self.cluster.set(connection);
         Ok(())
     }
 }
@@ -82,20 +79,13 @@ fn entry(replay: &Replay) -> Value {
     })
 }
 
-fn end_words(played: anyhow::Result<Performed>) -> String {
-    let trouble = match played {
-        Err(error) if error.is::<Interrupted>() => return "was stopped".into(),
+fn end_words(result: anyhow::Result<RunResult>) -> String {
+    let failure = match result {
+        Ok(result) if result.status() == Status::Interrupted => return "was stopped".into(),
+        Ok(result) => result.outcome.unmet.into_iter().next(),
         Err(error) => Some(format!("{error:#}")),
-        Ok(played) => played.trouble.or_else(|| {
-            let wrong = played.steps.iter().find(|it| it.met == Some(false))?;
-            Some(format!(
-                "{} came to: {}",
-                wrong.action,
-                wrong.ending.words()
-            ))
-        }),
     };
-    match trouble {
+    match failure {
         Some(why) => format!("did not go as its page says: {why}"),
         None => "went as its page says".into(),
     }
@@ -137,26 +127,23 @@ impl Replays for Gallery {
         scenario
             .timeline
             .retain(|it| !matches!(it.action, Action::Probe(_)));
-        let (cluster, mut inside) = self
-            .cluster
-            .get()
-            .context("the cluster is starting")?
-            .clone();
+        let cluster = self.cluster.get().context("the cluster is starting")?;
+        let plan = Plan::new(scenario, Target::Running(Box::new(cluster.clone())));
         let mut last = lock(&self.last);
         if let Some(other) = last.as_ref().filter(|it| it.end.is_none()) {
             bail!("{} is being played", other.name);
         }
-        inside.stage = Stage::default();
+        let printer = printer(Console::new(OutputFormat::Table), None);
+        let control = Control::new(&Interrupt::default(), printer);
         *last = Some(Play {
             name: replay.name,
             began: Instant::now(),
-            stage: inside.stage.clone(),
+            control: control.clone(),
             end: None,
         });
         let last = self.last.clone();
         tokio::spawn(async move {
-            let console = Console::new(OutputFormat::Table);
-            let played = perform_on(console, &scenario, &cluster, inside).await;
+            let played = meridian_harness::run(&plan, &control).await;
             if let Some(play) = &mut *lock(&last) {
                 play.end = Some(end_words(played));
             }
@@ -171,14 +158,14 @@ impl Replays for Gallery {
         json!({
             "name": play.name,
             "for_ms": play.began.elapsed().as_millis(),
-            "key": play.stage.bindings().keys().next().map(|(_, key)| key),
+            "key": play.control.state.bindings().keys().next().map(|(_, key)| key),
             "end": play.end,
         })
     }
 
     fn stop(&self) {
         if let Some(play) = &*lock(&self.last) {
-            play.stage.stop();
+            play.control.interrupt.request();
         }
     }
 }

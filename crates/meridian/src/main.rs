@@ -2,15 +2,11 @@
 //! deployment, and the client commands for keys, faults and time.
 //!
 //! A command is one file in `commands/`: its flags and what it does. Client
-//! commands reach a cluster only through [`client`], by gRPC, and wait for it
+//! commands reach a cluster only through `meridian_harness::client`, by gRPC, and wait for it
 //! only through [`watch`], by the stream of a key set's state; none of them
 //! needs anything that another client could not use too.
 
-mod awaited_calls;
-mod aws_proxy;
-mod call_failed;
 mod cli;
-mod client;
 mod commands;
 mod console;
 mod export;
@@ -18,19 +14,16 @@ mod failure;
 mod gallery;
 mod import;
 mod key_set;
-mod limits;
-mod live;
 mod locate;
 mod material;
+mod progress;
 mod replays;
 mod report;
 mod report_files;
+mod shell;
 mod signal;
-mod signing;
 mod span;
-mod surroundings;
 mod table;
-mod trust;
 mod verdict;
 mod watch;
 
@@ -40,6 +33,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Parser;
+use meridian_harness::app::trust;
+use meridian_harness::{call_failed, client};
 use tokio::runtime::Runtime;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::{fmt, prelude::*};

@@ -94,7 +94,7 @@ fn what_was_not_as_expected_is_the_exit_code() {
     assert!(!output.status.success());
     let words = printed(&output.stderr);
     assert!(words.contains("step a: ok, and not a failure"), "{words}");
-    assert!(words.contains("--simulate --seed 4"), "{words}");
+    assert!(words.contains("--simulate --random-seed 4"), "{words}");
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn a_report_of_a_run_is_that_of_its_history() {
     for part in ["promises", "timings", "faults", "unknown"] {
         assert_eq!(of_run[part], of_history[part], "{part}");
     }
-    assert_eq!(of_run["replay"], "meridian simulate --seed 7");
+    assert_eq!(of_run["replay"], "meridian simulate --random-seed 7");
 }
 
 #[test]

@@ -13,7 +13,10 @@ const ARROWS: &[(&str, &[&str])] = &[
         "meridian-kms",
         &["meridian-crypto", "meridian-iam", "meridian-proto"],
     ),
-    ("meridian-chaos", &["meridian-kms", "meridian-proto"]),
+    (
+        "meridian-chaos",
+        &["meridian-crypto", "meridian-kms", "meridian-proto"],
+    ),
     (
         "meridian-fuzz",
         &[
@@ -92,6 +95,20 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-serving",
         ],
     ),
+    (
+        "meridian-harness",
+        &[
+            "meridian-chaos",
+            "meridian-iam",
+            "meridian-judge",
+            "meridian-kms",
+            "meridian-node",
+            "meridian-proto",
+            "meridian-report",
+            "meridian-scenario",
+            "meridian-tls",
+        ],
+    ),
     // A client like any other: it starts the program, and signs its requests.
     ("meridian-testing", &["meridian-iam"]),
     (
@@ -100,6 +117,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-chaos",
             "meridian-compat",
             "meridian-crypto",
+            "meridian-harness",
             "meridian-iam",
             "meridian-judge",
             "meridian-kms",

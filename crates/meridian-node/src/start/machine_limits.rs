@@ -1,6 +1,8 @@
 //! What the operating system lets a process do: how many files it may have open, and that nobody
 //! finds its memory on a disk.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use meridian_api::Crowd;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -27,11 +29,22 @@ pub fn crowd() -> Crowd {
     Crowd::new(usize::try_from(clients).unwrap_or(usize::MAX))
 }
 
+static KEEPS_HARD_CORE_LIMIT: AtomicBool = AtomicBool::new(false);
+
+/// For a process that starts other programs, which could never raise a hard limit again. Clusters
+/// that start later turn core dumps off by the soft limit only.
+pub fn keep_hard_core_limit() {
+    KEEPS_HARD_CORE_LIMIT.store(true, Ordering::Relaxed);
+}
+
 /// Keeps the process's memory, in which there are keys, out of core dumps.
 pub fn no_core_dumps() {
     let none = Rlimit {
         current: Some(0),
-        maximum: Some(0),
+        maximum: match KEEPS_HARD_CORE_LIMIT.load(Ordering::Relaxed) {
+            true => getrlimit(Resource::Core).maximum,
+            false => Some(0),
+        },
     };
     let mut result = setrlimit(Resource::Core, none);
     #[cfg(target_os = "linux")]

@@ -20,7 +20,8 @@ use serde_json::{Value, json};
 
 use crate::cli::ClientArgs;
 use crate::client::Cluster;
-pub use crate::commands::chaos::fault::FaultCommand;
+use crate::commands::chaos::fault::FaultCommand;
+pub use crate::commands::chaos::fault::fault_step;
 use crate::console::Console;
 use crate::span;
 use crate::table::Table;
@@ -72,7 +73,7 @@ pub async fn run(args: ChaosArgs) -> anyhow::Result<()> {
         return Ok(());
     }
     anyhow::ensure!(!args.print, "only a fault can be printed");
-    let cluster = Cluster::connect(&args.client).await?;
+    let cluster = args.client.connect().await?;
     match args.command {
         ChaosCommand::Fault(command) => add(&cluster, console, command.0).await,
         ChaosCommand::Add { fault } => {

@@ -7,7 +7,6 @@ use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest, RegionTime};
 use serde_json::{Value, json};
 
 use crate::cli::ClientArgs;
-use crate::client::Cluster;
 use crate::console::Console;
 use crate::export::moment;
 use crate::span;
@@ -38,7 +37,7 @@ enum ClockCommand {
 
 pub async fn run(args: ClockArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let cluster = Cluster::connect(&args.client).await?;
+    let cluster = args.client.connect().await?;
     let regions = match args.command {
         ClockCommand::Advance { by, region } => {
             anyhow::ensure!(

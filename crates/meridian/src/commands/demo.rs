@@ -1,24 +1,18 @@
 //! `meridian demo`: a scenario that shows what the product does, and checks
 //! everything that it says.
 
-use std::time::Duration;
-
-use anyhow::ensure;
 use clap::{Args, Subcommand};
-use meridian_node::{RunningCluster, UpOptions};
+use meridian_harness::{ClusterOptions, Connection, Control, Interrupt, Plan, Status, Target};
 use meridian_proto::v1::ListFaultsRequest;
 use meridian_scenario::Scenario;
 
 use crate::cli::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat};
 use crate::client::{Cluster, Region};
 use crate::console::{Console, bold, dim};
-use crate::failure::advice;
-use crate::live::{self, Inside};
+use crate::failure::{Interrupted, advice};
+use crate::progress::printer;
 
 const ROTATION: &str = include_str!("demo/rotation.yaml");
-
-/// How long a cluster of our own may take to find its leaders.
-const HEALTHY_WITHIN: Duration = Duration::from_secs(30);
 
 #[derive(Args)]
 pub struct DemoArgs {
@@ -50,32 +44,42 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<()> {
         Some(endpoint) => Some(Cluster::connect_to(endpoint, account).await?),
         None => Cluster::connect_to(DEFAULT_ENDPOINT, account).await.ok(),
     };
-    if let Some(cluster) = running {
-        return show(console, &cluster, false).await;
-    }
-    let own = start().await?;
-    let shown = async {
-        own.wait_until_healthy(HEALTHY_WITHIN).await?;
-        let endpoint = format!("http://{}", own.front_door());
-        let cluster = Cluster::connect_to(&endpoint, account).await?;
-        show(console, &cluster, true).await
+    let (scenario, target, place) = match &running {
+        Some(cluster) => {
+            check_no_faults(cluster).await?;
+            let regions = cluster.regions().await?;
+            let names: Vec<&str> = regions.iter().map(Region::name).take(3).collect();
+            let target = Target::Running(Box::new(Connection::remote(cluster.clone())));
+            let place = format!("the cluster at {}", cluster.endpoint());
+            (rotation_in(&names)?, target, place)
+        }
+        None => {
+            let target = Target::New(ClusterOptions::default());
+            let place = "a cluster started for this, in memory".to_owned();
+            (rotation_in(&DEFAULT_REGIONS)?, target, place)
+        }
     };
-    let shown = shown.await;
-    own.stop().await;
-    shown
-}
-
-/// A cluster of our own, in memory, on any free ports.
-async fn start() -> anyhow::Result<RunningCluster> {
-    let regions = DEFAULT_REGIONS.iter().map(|name| {
-        let name = name.parse();
-        name.expect("the default regions have valid names")
+    console.say(bold(&scenario.about));
+    let names = scenario.topology.regions.join(", ");
+    console.say(dim(&format!("{place}: {names}")));
+    let control = Control::new(&Interrupt::on_signals()?, printer(console, None));
+    let result = meridian_harness::run(&Plan::new(scenario, target), &control).await?;
+    if result.status() == Status::Interrupted {
+        return Err(Interrupted.into());
+    }
+    if let Some(why) = result.outcome.unmet.first() {
+        anyhow::bail!("{why}");
+    }
+    console.say("");
+    console.say("All of this happened as told: every step was checked.");
+    console.say(match (running, result.keys.first()) {
+        (Some(_), Some((_, id))) => format!("The key is still there: `meridian key show {id}`"),
+        _ => "`meridian up` starts a cluster of your own.".to_owned(),
     });
-    RunningCluster::start(UpOptions::in_memory(regions.collect())).await
+    Ok(())
 }
 
-/// Performs the scenario; `own` says that the cluster was started for it.
-async fn show(console: Console, cluster: &Cluster, own: bool) -> anyhow::Result<()> {
+async fn check_no_faults(cluster: &Cluster) -> anyhow::Result<()> {
     let faults = cluster.list_faults(ListFaultsRequest {}).await?.faults;
     if !faults.is_empty() {
         return Err(advice(
@@ -83,35 +87,11 @@ async fn show(console: Console, cluster: &Cluster, own: bool) -> anyhow::Result<
             "`meridian chaos list` shows them, `meridian chaos heal` ends them",
         ));
     }
-    let scenario = rotation_in(&cluster.regions().await?)?;
-    console.say(bold(&scenario.about));
-    let place = match own {
-        true => "a cluster started for this, in memory",
-        false => &format!("the cluster at {}", cluster.endpoint()),
-    };
-    let names = scenario.topology.regions.join(", ");
-    console.say(dim(&format!("{place}: {names}")));
-    let performed = live::perform_on(console, &scenario, cluster, Inside::default()).await?;
-    ensure!(
-        performed.trouble.is_none(),
-        performed.trouble.unwrap_or_default()
-    );
-    let wrong = performed.steps.iter().find(|step| step.met == Some(false));
-    if let Some(step) = wrong {
-        anyhow::bail!("{} came to: {}", step.action, step.ending.words());
-    }
-    console.say("");
-    console.say("All of this happened as told: every step was checked.");
-    console.say(match (own, performed.keys.first()) {
-        (false, Some((_, id))) => format!("The key is still there: `meridian key show {id}`"),
-        _ => "`meridian up` starts a cluster of your own.".to_owned(),
-    });
     Ok(())
 }
 
-/// The scenario, in the first three of these regions.
-fn rotation_in(regions: &[Region]) -> anyhow::Result<Scenario> {
-    let names: Vec<&str> = regions.iter().map(Region::name).take(3).collect();
+/// The scenario, in these three regions.
+fn rotation_in(names: &[&str]) -> anyhow::Result<Scenario> {
     if names.len() < DEFAULT_REGIONS.len() {
         return Err(advice(
             format!(

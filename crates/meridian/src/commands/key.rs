@@ -64,7 +64,7 @@ impl KeyRef {
 
 pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let cluster = Cluster::connect(&args.client).await?;
+    let cluster = args.client.connect().await?;
     match args.command {
         KeyCommand::Create(args) => create::run(&cluster, console, args).await,
         KeyCommand::Import(args) => import::run(&cluster, console, args).await,

@@ -5,17 +5,17 @@ use std::process::ExitStatus;
 
 use anyhow::Context;
 use clap::Args;
+use meridian_harness::app::aws_proxy::AwsProxy;
+use meridian_harness::app::{AppEnv, Exit, env_var, spawn};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::aws_proxy::AwsProxy;
 use crate::cli::DEFAULT_ENDPOINT;
 use crate::client::Cluster;
-use crate::commands::test::command::{Ended, start};
 use crate::console::Console;
 use crate::failure::EndWith;
-use crate::surroundings::{REMOVED, Surroundings, own};
+use crate::progress::printer;
 
 const CREDENTIALS: [&str; 3] = [
     "AWS_ACCESS_KEY_ID",
@@ -40,32 +40,37 @@ pub struct RunArgs {
 pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     let cluster = Cluster::connect_to(&args.endpoint, None).await?;
     let console = Console::beside_a_program();
-    let proxy = AwsProxy::start(&args.endpoint, &args.allow, console).await?;
+    let proxy = AwsProxy::start(&args.endpoint, &args.allow, printer(console, None)).await?;
     let mut regions = cluster.regions().await?.into_iter();
-    let region = own(&["AWS_REGION", "AWS_DEFAULT_REGION"]);
+    let region = env_var(&["AWS_REGION", "AWS_DEFAULT_REGION"]);
     let region = region.or_else(|| regions.next().map(|it| it.name().to_owned()));
-    let surroundings = Surroundings {
-        endpoint: args.endpoint,
-        region: region.context("the cluster has no region")?,
-        keys: Vec::new(),
-    };
+    let region = region.context("the cluster has no region")?;
+    let mut env = AppEnv::with_test_credentials(&args.endpoint);
+    for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] {
+        env.set.insert(name.to_owned(), region.clone());
+    }
+    env.set.extend(proxy.variables());
     let (program, arguments) = args.command.split_first().context("the command is empty")?;
     let mut command = Command::new(program);
-    command.args(arguments).envs(proxy.variables());
+    command.args(arguments);
     // A cluster may know its users, and a host of AWS that is allowed does.
     let has_credentials = std::env::var_os(CREDENTIALS[0]).is_some();
     let needs_own = !args.allow.is_empty();
     let is_own = |name: &str| match name {
         "AWS_PROFILE" | "AWS_REGION" | "AWS_DEFAULT_REGION" => needs_own,
+        "AWS_USE_FIPS_ENDPOINT" | "AWS_USE_DUALSTACK_ENDPOINT" => needs_own,
         _ => (needs_own || has_credentials) && CREDENTIALS.contains(&name),
     };
-    for name in REMOVED.into_iter().filter(|name| !is_own(name)) {
+    for name in ["AWS_SESSION_TOKEN", "AWS_PROFILE"]
+        .into_iter()
+        .filter(|name| !is_own(name))
+    {
         command.env_remove(name);
     }
-    let variables = surroundings.variables().into_iter();
+    let variables = env.set.into_iter();
     command.envs(variables.filter(|(name, _)| !is_own(name)));
-    let ended = wait(&mut start(&mut command)?).await?;
-    match Ended::With(ended).exit_code() {
+    let ended = wait(&mut spawn(&mut command)?).await?;
+    match Exit::Status(ended).code() {
         0 => Ok(()),
         code => Err(EndWith(code).into()),
     }

@@ -13,6 +13,7 @@ use meridian_scenario::Scenario;
 
 use crate::cli::OutputFormat;
 use crate::failure::advice;
+use crate::shell::shell_word;
 
 #[derive(Args)]
 pub struct ScenarioArgs {
@@ -57,7 +58,7 @@ pub async fn run(args: &ScenarioArgs) -> anyhow::Result<()> {
         ScenarioCommand::Check(args) => check::run(args),
         ScenarioCommand::Run(args) => {
             let scenario = read(&args.file)?;
-            let file = args.file.display();
+            let file = shell_word(args.file.as_os_str());
             perform::run(&scenario, &args.how, &format!("scenario run {file}"), None).await
         }
         ScenarioCommand::FromAudit(args) => from_audit::run(args),

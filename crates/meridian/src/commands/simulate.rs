@@ -24,8 +24,8 @@ use crate::verdict::{causes, counted, promises, timings};
 
 #[derive(Args)]
 pub struct SimulateArgs {
-    /// Simulate only this seed
-    #[arg(long, value_name = "N", conflicts_with_all = ["seeds", "first_seed"])]
+    /// Simulate only this random seed
+    #[arg(long = "random-seed", alias = "seed", value_name = "N", conflicts_with_all = ["seeds", "first_seed"])]
     seed: Option<u64>,
     /// Number of seeds to simulate
     #[arg(long, value_name = "K", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
@@ -36,30 +36,30 @@ pub struct SimulateArgs {
     /// Number of client operations in each run
     #[arg(long, value_name = "N", default_value_t = 200)]
     operations: usize,
-    /// Print everything that happens; needs --seed
+    /// Print everything that happens; needs --random-seed
     #[arg(long, requires = "seed", conflicts_with = "seeds")]
     trace: bool,
     /// Leave out faults and operations for as long as the same promise still breaks, and print what
-    /// is left; needs --seed
+    /// is left; needs --random-seed
     #[arg(long, requires = "seed", conflicts_with_all = ["trace", "history"])]
     shrink: bool,
     /// Write what --shrink has left as a scenario, for `scenario run`
     #[arg(long, value_name = "FILE", requires = "shrink")]
     scenario: Option<PathBuf>,
-    /// Leave out the faults with these numbers, such as 0-4,7; needs --seed
+    /// Leave out the faults with these numbers, such as 0-4,7; needs --random-seed
     #[arg(long, value_name = "LIST", default_value = "", requires = "seed")]
     skip_faults: Numbers,
-    /// Leave out the operations with these numbers; needs --seed
+    /// Leave out the operations with these numbers; needs --random-seed
     #[arg(long, value_name = "LIST", default_value = "", requires = "seed")]
     skip_operations: Numbers,
     /// Play small stories in every order of calls and messages, and not in random ones. A region is
     /// one value then: its nodes always agree. FILE is a scenario of your own that has only calls
     #[arg(long, value_name = "FILE", num_args = 0..=1, conflicts_with_all = ["seed", "seeds", "first_seed", "operations", "report"])]
     every_order: Option<Option<PathBuf>>,
-    /// Write the history to this file, for `judge`; needs --seed
+    /// Write the history to this file, for `judge`; needs --random-seed
     #[arg(long, value_name = "FILE", requires = "seed", conflicts_with = "seeds")]
     history: Option<PathBuf>,
-    /// Write a report into this directory, as HTML, JSON and JUnit XML: of the run with --seed, or
+    /// Write a report into this directory, as HTML, JSON and JUnit XML: of the run with --random-seed, or
     /// else of the first that breaks a promise
     #[arg(long, value_name = "DIR", conflicts_with = "shrink")]
     report: Option<PathBuf>,
@@ -83,7 +83,7 @@ impl SimulateArgs {
 
 /// The command that runs this again.
 fn replay(plan: &Plan) -> String {
-    let mut line = format!("meridian simulate --seed {}", plan.seed);
+    let mut line = format!("meridian simulate --random-seed {}", plan.seed);
     if plan.operations != Plan::new(plan.seed).operations {
         line += &format!(" --operations {}", plan.operations);
     }
@@ -324,7 +324,7 @@ mod tests {
 
     #[test]
     fn the_replay_line_names_what_differs_from_the_default() {
-        let line = "meridian simulate --seed 9 --operations 50 --skip-faults 1-3,7";
+        let line = "meridian simulate --random-seed 9 --operations 50 --skip-faults 1-3,7";
         let cli = Cli::try_parse_from(line.split(' ')).unwrap();
         let Command::Simulate(args) = cli.command else {
             panic!("it is the command simulate")

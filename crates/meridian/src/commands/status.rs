@@ -8,7 +8,7 @@ use meridian_proto::v1::{Fault, ListFaultsRequest};
 use serde_json::{Value, json};
 
 use crate::cli::ClientArgs;
-use crate::client::{Cluster, RegionStatus};
+use crate::client::RegionStatus;
 use crate::console::Console;
 use crate::span;
 use crate::table::Table;
@@ -21,7 +21,7 @@ pub struct StatusArgs {
 
 pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let cluster = Cluster::connect(&args.client).await?;
+    let cluster = args.client.connect().await?;
     let regions = cluster.status().await?;
     let unseeded = cluster.health().await?.regions_without_seed;
     let faults = cluster.list_faults(ListFaultsRequest {}).await?.faults;

@@ -1,69 +1,72 @@
-//! `meridian test -- COMMAND`: runs the tests of an application against a cluster of their own, and
-//! says whether the application survived.
+//! `meridian test -- COMMAND`: runs an application's tests against a cluster, and says whether the
+//! application survived.
 
 pub mod cluster_args;
-pub mod command;
-mod scenario;
+mod json;
 mod summary;
-pub mod trial;
-pub mod trouble;
-pub mod verdict;
+mod terminal;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, bail, ensure};
 use clap::Args;
-use meridian_scenario::Limit;
+use meridian_chaos::Profile;
+use meridian_harness::app::Output;
+use meridian_harness::{Control, FaultStep, Interrupt, Plan, RunResult};
+use meridian_scenario::{Limit, Scenario};
 
+use crate::cli::OutputFormat;
+use crate::commands::chaos::fault_step;
 use crate::commands::scenario::read;
 use crate::commands::test::cluster_args::ClusterArgs;
-use crate::commands::test::command::Ended;
-use crate::commands::test::trial::{Run, Trial};
-use crate::commands::test::trouble::Trouble;
 use crate::console::Console;
-use crate::failure::{CouldNotRun, EndWith};
-use crate::span;
+use crate::failure::{CouldNotRun, EndWith, Interrupted};
+use crate::shell::{CommandLine, shell_line};
+use crate::{progress, report_files, span};
+
+const DEFAULT_PROFILE: Profile = Profile::AwsTypical;
 
 #[derive(Args)]
 pub struct TestArgs {
-    /// How far the regions lag: instant, aws-typical, aws-worst or adversarial. With several, the
-    /// command runs once for each
-    #[arg(
-        long,
-        value_name = "NAME,...",
-        value_delimiter = ',',
-        default_value = "aws-typical"
-    )]
-    profile: Vec<String>,
-    /// Something that goes wrong on the way, in the words of `meridian chaos`, such as
-    /// 'cut us-east-1 eu-west-1 at 2s for 10s' or 'crash eu-west-1 at Decrypt'; may be given
-    /// several times
-    #[arg(long, value_name = "FAULT")]
-    trouble: Vec<Trouble>,
-    /// A scenario that goes on meanwhile: its regions, keys, faults and steps, and its `run` unless
-    /// a command is given
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["profile", "trouble", "regions", "seed", "as_aws"])]
+    /// Replication lag: instant, aws-typical, aws-worst or adversarial. With several, the command
+    /// runs once for each [default: the scenario's, or aws-typical]
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',', value_parser = profile)]
+    profile: Vec<Profile>,
+    /// Inject a fault, written as for `meridian chaos` with `at` and `for`, such as
+    /// 'cut us-east-1 eu-west-1 at 2s for 10s' or 'crash eu-west-1 at Decrypt'; repeatable
+    #[arg(long, alias = "trouble", value_name = "FAULT", value_parser = fault_step)]
+    fault: Vec<FaultStep>,
+    /// Run this scenario beside the command; the other flags add to it. Without a command, its
+    /// `run` is tested
+    #[arg(long, value_name = "FILE")]
     scenario: Option<PathBuf>,
-    /// What the application may lose, such as 'Decrypt answered 99.9%' or 'recovers within 5s'; may be
-    /// given several times
+    /// Fail unless this objective is met, such as 'Decrypt answered 99.9%' or 'recovers within 5s';
+    /// repeatable
     #[arg(long, value_name = "LIMIT")]
     limit: Vec<Limit>,
-    /// What chance decides about delays and faults follows from this number
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    seed: u64,
+    /// Random seed for delays and faults [default: the scenario's, or 0]
+    #[arg(long, alias = "seed", value_name = "N")]
+    random_seed: Option<u64>,
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// End a command that runs longer than this; it has failed then
-    #[arg(long, value_name = "SPAN", value_parser = span::parse, default_value = "10m")]
-    time_limit: Duration,
+    /// Pass even if the command makes no KMS call
+    #[arg(long)]
+    allow_no_calls: bool,
+    /// Timeout of the command [default: the scenario's, or 10m]
+    #[arg(long, value_name = "DURATION", value_parser = span::parse)]
+    time_limit: Option<Duration>,
     /// Write a report of each run into this directory: HTML, JSON and JUnit XML
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
-    /// Add what came of the runs to this file, as Markdown for a pull request
+    /// Append the result to this file, as Markdown for a pull request
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
+    /// Format of the result. With json, it goes to standard output, and the command's output goes
+    /// to standard error
+    #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
+    pub output: OutputFormat,
     /// The command with its arguments
     #[arg(
         last = true,
@@ -73,57 +76,146 @@ pub struct TestArgs {
     command: Vec<OsString>,
 }
 
-pub async fn run(mut args: TestArgs) -> anyhow::Result<()> {
+/// A finished run.
+struct Run {
+    /// The profile, the scenario, or both.
+    name: String,
+    /// The tested command, quoted for a shell.
+    command: String,
+    /// The line that repeats the run.
+    again: String,
+    result: RunResult,
+}
+
+fn profile(name: &str) -> Result<Profile, String> {
+    let names = || Profile::ALL.map(Profile::name).join(", ");
+    Profile::from_name(name).ok_or_else(|| format!("the profiles are {}", names()))
+}
+
+pub async fn run(args: TestArgs) -> anyhow::Result<()> {
+    let interrupt = Interrupt::on_signals()?;
     let console = Console::beside_a_program();
-    let scenario = match args.scenario.as_deref().map(read) {
-        Some(read) => {
-            let joined = read.and_then(|it| scenario::joined(it, &mut args));
-            Some(joined.context(CouldNotRun)?)
-        }
-        None => None,
-    };
-    let profiles = match scenario {
-        Some(_) => &args.profile[..1],
-        None => args.profile.as_slice(),
+    let scenario = args.scenario.as_deref().map(read).transpose();
+    let scenario = scenario.context(CouldNotRun)?;
+    let profiles = match (args.profile.as_slice(), &scenario) {
+        ([], Some(_)) => vec![None],
+        ([], None) => vec![Some(DEFAULT_PROFILE)],
+        (given, _) => given.iter().copied().map(Some).collect(),
     };
     let mut runs = Vec::new();
     for profile in profiles {
-        let run = match &scenario {
-            Some(scenario) => scenario::run(console, &args, scenario).await,
-            None => trial(&args, profile).run().await,
-        };
+        let run = run_once(&args, scenario.as_ref(), profile, &interrupt).await;
         let run = run.context(CouldNotRun)?;
         if let Some(directory) = &args.report {
-            verdict::write_report(console, &directory.join(&run.profile), &args, &run)?;
+            write_report(console, &directory.join(&run.name), &run)?;
         }
-        let is_interrupted = run.ended == Ended::Interrupted;
-        verdict::show(console, &args, &run);
+        terminal::show(console, &run);
         runs.push(run);
-        if is_interrupted {
+        if interrupt.is_requested() {
             break;
         }
     }
-    verdict::compare(console, &runs);
+    terminal::compare(console, &runs);
     if let Some(file) = &args.summary {
-        summary::add(file, &args, &runs)?;
+        summary::append(file, &runs)?;
     }
-    match runs.iter().map(Run::exit_code).max() {
-        None | Some(0) => Ok(()),
-        Some(code) => Err(EndWith(code).into()),
+    let codes = runs.iter().map(|run| run.result.exit_code());
+    let code = match interrupt.is_requested() {
+        true => Interrupted::EXIT_CODE,
+        false => codes.max().unwrap_or_default(),
+    };
+    if args.output == OutputFormat::Json {
+        Console::new(args.output).document(&json::document(&runs, code));
+    }
+    match code {
+        0 => Ok(()),
+        code => Err(EndWith(code).into()),
     }
 }
 
-fn trial<'a>(args: &'a TestArgs, profile: &'a str) -> Trial<'a> {
-    Trial {
-        command: &args.command,
-        cluster: &args.cluster,
-        profile,
-        troubles: &args.trouble,
-        seed: args.seed,
-        may_be_refused: false,
-        time_limit: args.time_limit,
-        limits: &args.limit,
-        variables: &[],
-        keeps_output: false,
+async fn run_once(
+    args: &TestArgs,
+    scenario: Option<&Scenario>,
+    profile: Option<Profile>,
+    interrupt: &Interrupt,
+) -> anyhow::Result<Run> {
+    let plan = args.plan(scenario, profile)?;
+    let scenario_name = scenario.map(|it| it.name.as_str());
+    let printer = progress::printer(Console::beside_a_program(), scenario_name);
+    let result = meridian_harness::run(&plan, &Control::new(interrupt, printer)).await?;
+    if let (Some(why), false) = (&result.outcome.trouble, interrupt.is_requested()) {
+        bail!("{why}");
     }
+    let name = scenario_name.into_iter().chain(profile.map(Profile::name));
+    Ok(Run {
+        name: name.collect::<Vec<_>>().join("-"),
+        command: shell_line(plan.command()),
+        again: args.again(profile),
+        result,
+    })
+}
+
+impl TestArgs {
+    fn plan(&self, scenario: Option<&Scenario>, profile: Option<Profile>) -> anyhow::Result<Plan> {
+        let (regions, target) = (&self.cluster.regions, self.cluster.target());
+        let mut plan = match scenario {
+            Some(scenario) => Plan::new(scenario.clone(), target),
+            None => Plan::for_command(regions, target),
+        };
+        if !self.command.is_empty() {
+            plan.set_command(&self.command);
+        }
+        ensure!(
+            !plan.command().is_empty(),
+            "say what to run: after --, or with `run` in the scenario"
+        );
+        for region in regions {
+            plan.add_region(region.as_str());
+        }
+        for fault in &self.fault {
+            plan.add_fault(fault.clone())?;
+        }
+        if let Some(limit) = self.time_limit {
+            plan.set_time_limit(limit);
+        }
+        let scenario = &mut plan.scenario;
+        scenario.limits.extend(self.limit.iter().cloned());
+        scenario.profile = profile.map_or(scenario.profile, Into::into);
+        scenario.seed = self.random_seed.unwrap_or(scenario.seed);
+        plan.app = self.cluster.app_options();
+        plan.app.allow_no_calls = self.allow_no_calls;
+        plan.app.output = match self.output {
+            OutputFormat::Table => Output::Inherit,
+            OutputFormat::Json => Output::Stderr,
+        };
+        Ok(plan)
+    }
+
+    /// Has every flag that can change the result.
+    fn again(&self, profile: Option<Profile>) -> String {
+        let mut line = CommandLine::new("meridian test");
+        line.option("--scenario", &self.scenario);
+        line.option("--profile", profile.map(Profile::name));
+        self.cluster.add_to(&mut line);
+        line.option("--random-seed", self.random_seed.map(|it| it.to_string()));
+        line.option("--time-limit", self.time_limit.map(span::show));
+        line.switch("--allow-no-calls", self.allow_no_calls);
+        line.option("--limit", self.limit.iter().map(ToString::to_string));
+        line.option("--fault", self.fault.iter().map(|it| &it.text));
+        line.finish(&self.command)
+    }
+}
+
+fn write_report(console: Console, directory: &Path, run: &Run) -> anyhow::Result<()> {
+    let report = meridian_report::Run {
+        name: &format!("{} under {}", run.command, run.name),
+        story: None,
+        replay: Some(&run.again),
+        digest: None,
+        history: &run.result.history()?,
+        verdict: &run.result.verdict(),
+        cases: &run.result.cases(&run.command),
+        application: Some(&run.result.application),
+    };
+    report_files::write(console, directory, &report)
 }

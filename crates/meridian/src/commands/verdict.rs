@@ -9,7 +9,6 @@ use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::{GetVerdictRequest, Verdict};
 
 use crate::cli::ClientArgs;
-use crate::client::Cluster;
 use crate::console::Console;
 use crate::span;
 use crate::verdict::{conclude, promises};
@@ -25,7 +24,7 @@ pub struct VerdictArgs {
 
 pub async fn run(args: VerdictArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let cluster = Cluster::connect(&args.client).await?;
+    let cluster = args.client.connect().await?;
     let wait_ms = u64::try_from(args.wait.as_millis()).ok();
     let verdict = cluster.get_verdict(GetVerdictRequest { wait_ms }).await?;
     console.document(&to_json("Verdict", &verdict));

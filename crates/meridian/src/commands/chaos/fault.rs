@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command, FromArgMatches, Subcommand};
+use meridian_harness::FaultStep;
 use meridian_proto::proto_json::from_json;
 use meridian_proto::v1::Fault;
 use meridian_proto::{FILE_DESCRIPTOR_SET, FaultKind};
@@ -58,6 +59,22 @@ impl FromArgMatches for FaultCommand {
         *self = Self::from_arg_matches(matches)?;
         Ok(())
     }
+}
+
+/// Parses the value of `--fault`.
+pub fn fault_step(text: &str) -> Result<FaultStep, String> {
+    FaultStep::parse(text, |words| {
+        let command = Command::new("fault").subcommand_required(true);
+        let command = FaultCommand::augment_subcommands(command);
+        let matches = command.try_get_matches_from(["fault"].iter().chain(words));
+        let read = matches.and_then(|matches| FaultCommand::from_arg_matches(&matches));
+        read.map(|it| it.0).map_err(|error| {
+            let text = error.to_string();
+            let cause = text.lines().take_while(|line| !line.is_empty());
+            let cause = cause.map(str::trim).collect::<Vec<_>>().join(" ");
+            cause.trim_start_matches("error: ").to_owned()
+        })
+    })
 }
 
 /// The effects that a running cluster knows.
@@ -154,7 +171,7 @@ fn command_of(effect: &FieldDescriptor) -> Command {
         command = command.arg(option("material", "ID", "Only the material with this ID"));
     }
     if is_at(effect, "calls") || is_at(effect, "keys") {
-        command = command.arg(option("key", "ID", "Only this key"));
+        command = command.arg(option("key", "KEY", "Only this key: its ID, ARN or alias"));
     }
     if kinds(effect).any(|kind| kind.one_by_one) {
         command = command

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::NthCall;
-
-use crate::commands::test::trial::Run;
 
 /// One of the calls.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,9 +44,8 @@ impl SeenCall {
 }
 
 impl Calls {
-    /// Reads them out of a calm run.
-    pub fn of(run: &Run) -> Calls {
-        let history = &run.history;
+    /// Reads them out of the history of a run without faults.
+    pub fn of(history: &History) -> Calls {
         let mut calls = Calls {
             all: Vec::new(),
             symmetric: BTreeSet::new(),

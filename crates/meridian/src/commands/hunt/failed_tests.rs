@@ -1,4 +1,4 @@
-//! The names of tests that failed, as their runner prints them: cargo test, or the test runner of
+//! The names of tests that failed, as their runner prints them: cargo test, pytest, or the test runner of
 //! node in either of its forms.
 
 use std::path::Path;
@@ -8,18 +8,25 @@ pub fn printed(output: &str, directory: &Path) -> Vec<String> {
     let lines: Vec<&str> = output.lines().map(str::trim).collect();
     let failed = (0..lines.len()).filter_map(|at| {
         let (line, rest) = (lines[at], &lines[at + 1..]);
-        let of_cargo = || {
-            Some(
-                line.strip_prefix("test ")?
-                    .strip_suffix(" ... FAILED")?
-                    .into(),
-            )
-        };
-        of_cargo()
+        of_cargo(line)
+            .or_else(|| of_pytest(line))
             .or_else(|| in_words(line, rest.first()?, directory))
             .or_else(|| in_tap(line, rest, directory))
     });
     failed.collect()
+}
+
+/// `test NAME ... FAILED`, or with `--quiet` `NAME --- FAILED`.
+fn of_cargo(line: &str) -> Option<String> {
+    let full = || line.strip_prefix("test ")?.strip_suffix(" ... FAILED");
+    full().or(line.strip_suffix(" --- FAILED")).map(Into::into)
+}
+
+/// `FAILED FILE::NAME - MESSAGE`. It counts when the user's own `--junitxml` has replaced ours.
+fn of_pytest(line: &str) -> Option<String> {
+    let rest = line.strip_prefix("FAILED ")?;
+    let name = rest.split_once(" - ").map_or(rest, |(name, _)| name);
+    name.contains("::").then(|| name.to_owned())
 }
 
 /// `test at FILE:LINE:COLUMN`, and on the next line `✖ NAME (DURATION)`.
@@ -66,6 +73,12 @@ mod tests {
         let output = "test keys::opens ... ok\ntest keys::rotates ... FAILED\n\nfailures:\n    \
                       keys::rotates\n\ntest result: FAILED. 1 passed; 1 failed\n";
         assert_eq!(failed(output), ["keys::rotates"]);
+    }
+
+    #[test]
+    fn quiet_cargo_and_pytest_name_their_tests() {
+        let output = "keys::rotates --- FAILED\nFAILED test_a.py::test_b[1] - assert 0\n";
+        assert_eq!(failed(output), ["keys::rotates", "test_a.py::test_b[1]"]);
     }
 
     #[test]

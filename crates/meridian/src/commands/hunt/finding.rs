@@ -5,11 +5,11 @@ use std::path::Path;
 
 use meridian_report::{Application, Case, Refusal};
 
+use crate::commands::hunt::Run;
 use crate::commands::hunt::table::Candidate;
 use crate::commands::test::cluster_args::ClusterArgs;
-use crate::commands::test::trial::Run;
-use crate::commands::test::verdict::shell_line;
 use crate::console::{Console, bad, dim};
+use crate::shell::{CommandLine, shell_word};
 
 /// Lines of a command's output that are shown.
 const LINES: usize = 15;
@@ -38,11 +38,14 @@ pub struct Finding {
 impl Failure {
     /// Compares a run with the calm one; nothing if it went as well.
     pub fn of(run: &Run, calm: &Run) -> Option<Failure> {
-        let why = run.ended.failure().map(|why| format!("the command {why}"));
+        let why = run
+            .result
+            .command_failure()
+            .map(|why| format!("the command {why}"));
         let why = why.or_else(|| harm(run, Some(calm)))?;
         // What is refused in a calm run, too, is no surprise to the application.
-        let known: Vec<String> = calm.application.lost().map(request).collect();
-        let mut lost = run.application.lost();
+        let known: Vec<String> = calm.result.application.lost().map(request).collect();
+        let mut lost = run.result.application.lost();
         let refusal = lost.find(|it| !known.contains(&request(it)));
         let refusal = refusal.map(|it| format!("{}; {}", request(it), it.cause));
         let said = || run.output.lines().rfind(|line| !line.trim().is_empty());
@@ -50,7 +53,7 @@ impl Failure {
         Some(Failure {
             why,
             tests: run.failed_tests.clone(),
-            detail: detail.filter(|_| run.ended.failure().is_some()),
+            detail: detail.filter(|_| run.result.command_failure().is_some()),
         })
     }
 
@@ -67,7 +70,10 @@ fn request(it: &Refusal) -> String {
 
 /// Harm that no test asserts, and that a calm run does not do.
 pub fn harm(run: &Run, calm: Option<&Run>) -> Option<String> {
-    let (now, before) = (&run.application, calm.map(|it| &it.application));
+    let (now, before) = (
+        &run.result.application,
+        calm.map(|it| &it.result.application),
+    );
     if let Some(before) = before
         && now.keys_left > before.keys_left
     {
@@ -96,14 +102,15 @@ impl Finding {
         for line in self.failure.lines() {
             console.say(format!("    {line}"));
         }
-        let troubles = self.culprits.iter().map(Candidate::trouble);
-        let troubles = troubles.map(|it| format!(" --trouble '{it}'"));
-        console.say(dim(&format!(
-            "    meridian test --profile instant{}{} -- {}",
-            cluster.line(),
-            troubles.collect::<String>(),
-            shell_line(command)
-        )));
+        console.say(dim(&format!("    {}", self.again(cluster, command))));
+    }
+
+    /// The line that repeats it.
+    pub fn again(&self, cluster: &ClusterArgs, command: &[OsString]) -> String {
+        let mut line = CommandLine::new("meridian test --profile instant");
+        cluster.add_to(&mut line);
+        line.option("--fault", self.culprits.iter().map(Candidate::fault));
+        line.finish(command)
     }
 
     fn what(&self) -> String {
@@ -111,7 +118,7 @@ impl Finding {
         all.join(", and ")
     }
 
-    pub fn into_case(self) -> Case {
+    pub fn case(&self) -> Case {
         let lines: Vec<&str> = self.failure.lines().map(String::as_str).collect();
         Case {
             name: self.what(),
@@ -134,7 +141,7 @@ pub fn last_lines(output: &str) -> String {
 /// Variables that have pytest write the names of its tests into a file.
 pub fn variables(junit: &Path) -> Vec<(String, String)> {
     let options = std::env::var("PYTEST_ADDOPTS").unwrap_or_default();
-    let file = junit.display();
+    let file = shell_word(junit.as_os_str());
     let options = format!("{options} --junitxml={file} -o junit_family=xunit1");
     vec![("PYTEST_ADDOPTS".into(), options)]
 }

@@ -24,8 +24,8 @@ pub struct Row {
     pub by_default: bool,
     /// The other place that it is about; nothing if it cannot strike at this call.
     strikes: fn(&Calls, &SeenCall) -> Option<RegionName>,
-    /// In the words of `--trouble`, without its beginning.
-    trouble: fn(&Candidate) -> String,
+    /// In the words of `--fault`, without its beginning.
+    fault: fn(&Candidate) -> String,
     /// What happens, as the end of a sentence that begins with "if".
     what: fn(&Candidate) -> String,
 }
@@ -69,7 +69,7 @@ pub static TABLE: [Row; 8] = [
                 _ => None,
             }
         },
-        trouble: |it| match it.call.operation {
+        fault: |it| match it.call.operation {
             Operation::ReplicateKey => format!("slow-replicas {} {}", it.other, it.length()),
             Operation::ImportKeyMaterial => {
                 format!("hold-material {} for {}", it.call.region, it.length())
@@ -108,7 +108,7 @@ pub static TABLE: [Row; 8] = [
             let mut here = after.filter(|it| it.region == call.region);
             here.next().map(|it| it.region.clone())
         },
-        trouble: |it| {
+        fault: |it| {
             let part = changes(it.call.operation).unwrap_or("whole");
             let (region, length) = (&it.call.region, it.length());
             format!("stale {region} {length} --part {part} for {length}")
@@ -125,7 +125,7 @@ pub static TABLE: [Row; 8] = [
         runs: Runs::Together,
         by_default: true,
         strikes: |_, call| call.operation.is_write().then(|| call.region.clone()),
-        trouble: |it| {
+        fault: |it| {
             let operation = it.call.operation.name();
             format!("lose {} --operation {operation} --first 1", it.call.region)
         },
@@ -138,7 +138,7 @@ pub static TABLE: [Row; 8] = [
         runs: Runs::Together,
         by_default: true,
         strikes: |_, call| Some(call.region.clone()),
-        trouble: |it| {
+        fault: |it| {
             let (region, operation) = (&it.call.region, it.call.operation.name());
             format!("refuse {region} ThrottlingException --operation {operation} --first 1")
         },
@@ -156,7 +156,7 @@ pub static TABLE: [Row; 8] = [
             let primary = calls.regions.get(&key)?.first()?;
             (is_read && calls.is_used_before(call)).then(|| primary.clone())
         },
-        trouble: |it| format!("RotateKeyOnDemand {}", it.other),
+        fault: |it| format!("RotateKeyOnDemand {}", it.other),
         what: |it| format!("the key rotates just before {}", it.at_call()),
     },
     Row {
@@ -166,7 +166,7 @@ pub static TABLE: [Row; 8] = [
         runs: Runs::OnlyFirst,
         by_default: true,
         strikes: |calls, call| calls.spare(call).cloned(),
-        trouble: |it| format!("crash {}", it.call.region),
+        fault: |it| format!("crash {}", it.call.region),
         what: |it| {
             let (region, call, other) = (&it.call.region, it.at_call(), &it.other);
             format!("{region} is down from {call} on, and {other} has the key")
@@ -179,7 +179,7 @@ pub static TABLE: [Row; 8] = [
         runs: Runs::OnlyFirst,
         by_default: false,
         strikes: |calls, call| calls.spare(call).cloned(),
-        trouble: |it| format!("DisableKey {}", it.call.region),
+        fault: |it| format!("DisableKey {}", it.call.region),
         what: |it| {
             let (region, call, other) = (&it.call.region, it.at_call(), &it.other);
             format!("the key is disabled in {region} before {call}, and usable in {other}")
@@ -195,7 +195,7 @@ pub static TABLE: [Row; 8] = [
             let imported = call.key.is_some_and(|key| calls.imported.contains(&key));
             calls.spare(call).filter(|_| imported).cloned()
         },
-        trouble: |it| format!("expire-material {}", it.call.region),
+        fault: |it| format!("expire-material {}", it.call.region),
         what: |it| {
             let (region, call, other) = (&it.call.region, it.at_call(), &it.other);
             format!("material expires in {region} before {call}, and not in {other}")
@@ -242,9 +242,9 @@ impl Row {
 }
 
 impl Candidate {
-    /// In the words of `--trouble`.
-    pub fn trouble(&self) -> String {
-        format!("{} at {}", (self.row.trouble)(self), self.call.name())
+    /// In the words of `--fault`.
+    pub fn fault(&self) -> String {
+        format!("{} at {}", (self.row.fault)(self), self.call.name())
     }
 
     /// What happens, as the end of a sentence that begins with "if".

@@ -1,9 +1,11 @@
 //! Performs a scenario, from a file or from the library.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
+use meridian_harness::{ClusterOptions, Control, Interrupt, Plan, Status, Target, step_cases};
 use meridian_judge::{History, Verdict};
 use meridian_report::{Application, Case, Run};
 use meridian_scenario::{Scenario, ScenarioResult};
@@ -11,22 +13,31 @@ use meridian_sim::scenario::{Performed, RunOptions, perform};
 use serde_json::{Value, json};
 
 use super::show;
-use crate::cli::OutputFormat;
+use crate::cli::{OutputFormat, listen_address};
 use crate::console::Console;
-use crate::failure::advice;
-use crate::live::{LiveArgs, narrate};
-use crate::{limits, report_files};
+use crate::failure::{Interrupted, advice};
+use crate::progress::{print_step, printer};
+use crate::report_files;
+use crate::shell::CommandLine;
 
 #[derive(Args)]
 pub struct PerformArgs {
     /// Run in virtual time. Without this, it runs in real time on a cluster of its own
     #[arg(long)]
     simulate: bool,
-    #[command(flatten)]
-    live: LiveArgs,
-    /// Use this seed and not the scenario's
-    #[arg(long, value_name = "N", requires = "simulate")]
-    seed: Option<u64>,
+    /// Address or port of the cluster, so that your application can take part [default: any free
+    /// port]
+    #[arg(long, value_name = "ADDR", value_parser = listen_address, conflicts_with = "simulate")]
+    listen: Option<SocketAddr>,
+    /// Start with the accounts, users and keys in this file; deploy/seed.schema.json describes it
+    #[arg(long, alias = "keys", value_name = "FILE", conflicts_with = "simulate")]
+    seed_file: Option<PathBuf>,
+    /// Let the scenario's commands keep your real AWS credentials and configuration
+    #[arg(long, conflicts_with = "simulate")]
+    real_aws: bool,
+    /// Random seed, in place of the scenario's
+    #[arg(long, alias = "seed", value_name = "N")]
+    random_seed: Option<u64>,
     /// Print everything that happens
     #[arg(long, requires = "simulate")]
     trace: bool,
@@ -49,24 +60,22 @@ pub async fn run(
     story: Option<&str>,
 ) -> anyhow::Result<()> {
     let console = Console::new(args.output);
-    let mut performed = match args.simulate {
-        true => simulate(console, scenario, args)?,
+    let (mut performed, application, limits) = match args.simulate {
+        true => (simulate(console, scenario, args)?, None, Vec::new()),
         false => live(console, scenario, args).await?,
     };
     show::print(console, &performed.outcome);
-    let again = match args.simulate {
-        true => format!(
-            "meridian {line} --simulate --seed {}",
-            performed.outcome.seed
-        ),
-        false => format!("meridian {line}"),
-    };
-    let has_application = !scenario.run.is_empty() || !scenario.limits.is_empty();
-    let application = has_application.then(|| Application::of(&performed.history));
-    let limits = application
-        .as_ref()
-        .map(|it| limits::cases(&scenario.limits, it));
-    let limits = limits.unwrap_or_default();
+    let mut again = CommandLine::new(&format!("meridian {line}"));
+    again.switch("--simulate", args.simulate);
+    let seed = args.simulate.then_some(performed.outcome.seed);
+    again.option(
+        "--random-seed",
+        seed.or(args.random_seed).map(|it| it.to_string()),
+    );
+    again.option("--listen", args.listen.map(|it| it.to_string()));
+    again.option("--seed-file", &args.seed_file);
+    again.switch("--real-aws", args.real_aws);
+    let again = again.finish(&[]);
     let cases = [cases(&performed.outcome), limits.clone()].concat();
     let broken = limits
         .iter()
@@ -134,16 +143,6 @@ pub fn cases(outcome: &ScenarioResult) -> Vec<Case> {
     step_cases(outcome).into_iter().chain(others).collect()
 }
 
-/// Each step of which something was expected.
-pub fn step_cases(outcome: &ScenarioResult) -> Vec<Case> {
-    let judged = outcome.steps.iter().filter(|step| step.met.is_some());
-    let steps = judged.map(|step| Case {
-        name: format!("step {}", step.step),
-        failure: (step.met == Some(false)).then(|| step.ending.words()),
-    });
-    steps.collect()
-}
-
 fn simulate(
     console: Console,
     scenario: &Scenario,
@@ -154,7 +153,7 @@ fn simulate(
         "`run`, `limits` and `before` are about a real application: leave out --simulate"
     );
     let wanted = RunOptions {
-        seed: args.seed,
+        seed: args.random_seed,
         trace: args.trace,
         history: args.history.is_some() || args.report.is_some(),
     };
@@ -163,7 +162,7 @@ fn simulate(
         console.say(line);
     }
     for step in &performed.outcome.steps {
-        narrate(console, step);
+        print_step(console, step);
     }
     if let Some(path) = &args.history {
         std::fs::write(path, performed.history.write())
@@ -172,23 +171,44 @@ fn simulate(
     Ok(performed)
 }
 
+/// Also returns what the application saw, if there is one, and a case for each limit.
 async fn live(
     console: Console,
     scenario: &Scenario,
     args: &PerformArgs,
-) -> anyhow::Result<Performed> {
+) -> anyhow::Result<(Performed, Option<Application>, Vec<Case>)> {
     anyhow::ensure!(
         scenario.drawn.is_none(),
         "a scenario that `simulate --shrink` has written runs only in virtual time: add --simulate"
     );
-    let folder = tempfile::tempdir().context("a folder for the history")?;
-    let own = folder.path().join("history.jsonl");
-    let file = args.history.as_deref().unwrap_or(&own);
-    let played = crate::live::perform(console, scenario, &args.live, file).await?;
-    let history = std::fs::read_to_string(file).context("reading the history")?;
-    Ok(Performed {
-        outcome: played.outcome,
+    let target = Target::New(ClusterOptions {
+        seed_file: args.seed_file.clone(),
+        listen: args.listen,
+        history: args.history.clone(),
+        ..ClusterOptions::default()
+    });
+    let mut plan = Plan::new(scenario.clone(), target);
+    plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);
+    plan.app.real_aws = args.real_aws;
+    let printer = printer(console, Some(&scenario.name));
+    let control = Control::new(&Interrupt::on_signals()?, printer);
+    let result = meridian_harness::run(&plan, &control).await?;
+    if result.status() == Status::Interrupted {
+        return Err(Interrupted.into());
+    }
+    let history = match args.report {
+        Some(_) => result.history()?,
+        None => History {
+            regions: Vec::new(),
+            seen: Vec::new(),
+        },
+    };
+    let performed = Performed {
+        outcome: result.outcome,
         trace: Vec::new(),
-        history: History::read(&history).context("reading the history")?,
-    })
+        history,
+    };
+    let has_application = !scenario.run.is_empty() || !scenario.limits.is_empty();
+    let application = has_application.then_some(result.application);
+    Ok((performed, application, result.limits))
 }

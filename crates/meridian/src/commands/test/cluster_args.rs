@@ -1,41 +1,97 @@
-//! `ClusterArgs`: the flags that say in what kind of cluster an application is tested.
+//! The flags that `test` and `hunt` share: the cluster, and how the application is run.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
+use meridian_harness::app::AppOptions;
+use meridian_harness::{ClusterOptions, Target};
 use meridian_kms::RegionName;
 
-use crate::cli::DEFAULT_REGIONS;
-use crate::commands::test::verdict::shell_word;
+use crate::cli::{listen_address, plain_url};
+use crate::shell::CommandLine;
 
 #[derive(Args)]
 pub struct ClusterArgs {
-    /// Begin with the keys in this file, which deploy/seed.schema.json describes
+    /// Start with the accounts, users and keys in this file; deploy/seed.schema.json describes it
+    #[arg(long, alias = "keys", value_name = "FILE")]
+    seed_file: Option<PathBuf>,
+    /// Start from a file that `meridian snapshot save` wrote
     #[arg(long, value_name = "FILE")]
-    pub keys: Option<PathBuf>,
-    /// The regions; any AWS Region names
-    #[arg(long, value_name = "REGION,...", value_delimiter = ',', default_values = DEFAULT_REGIONS)]
+    from: Option<PathBuf>,
+    /// Regions to start with; any other AWS region starts on first use [default:
+    /// us-east-1,eu-west-1,ap-southeast-2]
+    #[arg(long, value_name = "REGION,...", value_delimiter = ',')]
     pub regions: Vec<RegionName>,
-    /// Answer for AWS's own hosts, too, for an application that cannot be told where KMS is; no
-    /// other host of AWS can be reached
+    /// Address or port of the cluster, for an application with a fixed endpoint [default: any free
+    /// port]
+    #[arg(long, value_name = "ADDR", value_parser = listen_address)]
+    pub listen: Option<SocketAddr>,
+    /// Allow unauthenticated access from other hosts, such as containers
+    #[arg(long, requires = "listen")]
+    public: bool,
+    /// Forward calls for other AWS services to this URL; without it they are refused
+    #[arg(long, value_name = "URL", value_parser = plain_url)]
+    others: Option<http::Uri>,
+    /// Redirect AWS's own KMS, STS and IAM hosts through an HTTPS proxy, for an application that
+    /// ignores AWS_ENDPOINT_URL_KMS; other AWS hosts are refused
     #[arg(long)]
-    pub as_aws: bool,
+    as_aws: bool,
+    /// Keep your real AWS credentials and configuration. Only KMS calls go to the cluster, and all
+    /// others reach your account
+    #[arg(long)]
+    real_aws: bool,
+    /// When to reset the cluster
+    #[arg(long, value_enum, value_name = "SCOPE", default_value_t = Isolation::Run)]
+    isolate: Isolation,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Isolation {
+    /// Never: tests without the `meridian` fixture share one cluster
+    Run,
+    /// Between the tests of a pytest run
+    Test,
 }
 
 impl ClusterArgs {
-    /// As they stand in a command line, each after a space.
-    pub fn line(&self) -> String {
-        let mut line = String::new();
-        if let Some(keys) = &self.keys {
-            line += &format!(" --keys {}", shell_word(keys.as_os_str()));
+    pub fn target(&self) -> Target {
+        Target::New(ClusterOptions {
+            seed_file: self.seed_file.clone(),
+            from: self.from.clone(),
+            listen: self.listen,
+            public: self.public,
+            others: self.others.clone(),
+            history: None,
+        })
+    }
+
+    pub fn app_options(&self) -> AppOptions {
+        AppOptions {
+            as_aws: self.as_aws,
+            real_aws: self.real_aws,
+            isolate_tests: self.isolate == Isolation::Test,
+            ..AppOptions::default()
         }
+    }
+
+    /// Adds the flags that were given to the line that repeats a run.
+    pub fn add_to(&self, line: &mut CommandLine) {
         let regions: Vec<&str> = self.regions.iter().map(RegionName::as_str).collect();
-        if regions != DEFAULT_REGIONS {
-            line += &format!(" --regions {}", regions.join(","));
-        }
-        if self.as_aws {
-            line += " --as-aws";
-        }
-        line
+        line.option("--seed-file", self.seed_file.as_ref());
+        line.option("--from", self.from.as_ref());
+        line.option(
+            "--regions",
+            (!regions.is_empty()).then(|| regions.join(",")),
+        );
+        line.option("--listen", self.listen.map(|it| it.to_string()));
+        line.switch("--public", self.public);
+        line.option("--others", self.others.as_ref().map(ToString::to_string));
+        line.switch("--as-aws", self.as_aws);
+        line.switch("--real-aws", self.real_aws);
+        line.option(
+            "--isolate",
+            (self.isolate == Isolation::Test).then_some("test"),
+        );
     }
 }

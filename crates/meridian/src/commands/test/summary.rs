@@ -7,9 +7,7 @@ use std::path::Path;
 
 use anyhow::Context;
 
-use crate::commands::test::TestArgs;
-use crate::commands::test::trial::Run;
-use crate::commands::test::verdict::{again, shell_line};
+use crate::commands::test::Run;
 
 /// Requests that are named for each run, at most.
 const REFUSALS_MAX: usize = 20;
@@ -18,34 +16,37 @@ const REFUSALS_MAX: usize = 20;
 ///
 /// # Errors
 /// What the file system says.
-pub fn add(file: &Path, args: &TestArgs, runs: &[Run]) -> anyhow::Result<()> {
+pub fn append(file: &Path, runs: &[Run]) -> anyhow::Result<()> {
     let mut options = OpenOptions::new();
     let opened = options.create(true).append(true).open(file);
-    let written = opened.and_then(|mut it| it.write_all(text(args, runs).as_bytes()));
+    let written = opened.and_then(|mut it| it.write_all(text(runs).as_bytes()));
     written.with_context(|| format!("writing {}", file.display()))
 }
 
-fn text(args: &TestArgs, runs: &[Run]) -> String {
-    let command = shell_line(&args.command);
+fn text(runs: &[Run]) -> String {
+    let command = runs.first().map_or("", |run| &run.command);
     let mut text = format!("### `{command}` with multi-Region keys\n\n");
     text += "| regions | result | requests answered |\n|---|---|---|\n";
     for run in runs {
-        let result = match run.failure() {
+        let result = match run.result.failure() {
             None => "✓ survives".to_owned(),
             Some(why) => format!("✗ {}", cell(&why)),
         };
-        let (answered, requests) = (run.application.answered, run.application.requests);
-        text += &format!(
-            "| {} | {result} | {answered} of {requests} |\n",
-            run.profile
+        let (answered, requests) = (
+            run.result.application.answered,
+            run.result.application.requests,
         );
+        text += &format!("| {} | {result} | {answered} of {requests} |\n", run.name);
     }
     for run in runs {
-        let lost: Vec<_> = run.application.lost().collect();
+        text += &notes(run);
+    }
+    for run in runs {
+        let lost: Vec<_> = run.result.application.lost().collect();
         if lost.is_empty() {
             continue;
         }
-        text += &format!("\nNever answered under {}:\n\n", run.profile);
+        text += &format!("\nNever answered under {}:\n\n", run.name);
         for it in lost.iter().take(REFUSALS_MAX) {
             let (operation, region, codes) = (it.operation, &it.region, it.codes());
             text += &format!("- {operation} in {region}: {codes}; {}\n", it.cause);
@@ -53,7 +54,7 @@ fn text(args: &TestArgs, runs: &[Run]) -> String {
         if let Some(more) = lost.len().checked_sub(REFUSALS_MAX + 1) {
             text += &format!("- and {} more\n", more + 1);
         }
-        text += &format!("\n      {}\n", again(args, &run.profile));
+        text += &format!("\n      {}\n", run.again);
     }
     let habits: BTreeSet<String> = runs.iter().flat_map(habits).collect();
     if !habits.is_empty() {
@@ -63,9 +64,24 @@ fn text(args: &TestArgs, runs: &[Run]) -> String {
     text + "\n"
 }
 
+/// The faults of a run, and why it may have made no call.
+fn notes(run: &Run) -> String {
+    let faults = run.result.faults.iter().map(|it| match &it.warning {
+        Some(warning) => format!("- **Warning:** {warning}\n"),
+        None => format!("- `{}`, affected calls: {}\n", it.fault, it.affected_calls),
+    });
+    let causes = run.result.no_calls_causes().iter();
+    let causes = causes.map(|it| format!("- {it}\n"));
+    let section = |title: &str, lines: String| match lines.is_empty() {
+        true => lines,
+        false => format!("\n{title} under {}:\n\n{lines}", run.name),
+    };
+    section("Faults", faults.collect()) + &section("Likely causes of no call", causes.collect())
+}
+
 /// A line for each habit.
 fn habits(run: &Run) -> impl Iterator<Item = String> {
-    let habits = run.application.habits.iter();
+    let habits = run.result.application.habits.iter();
     habits.map(|it| format!("- {}: {}; {}\n", it.seen, it.risk, it.instead))
 }
 

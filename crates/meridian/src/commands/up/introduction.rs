@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 
 use meridian_node::RunningCluster;
 
-use crate::commands::test::verdict::shell_word;
 use crate::commands::up::tls::Tls;
 use crate::console::{Console, bad, bold, dim};
+use crate::shell::shell_word;
 use crate::table::Table;
 use crate::trust::TRUST_VARIABLES;
 

@@ -19,9 +19,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-use crate::console::Console;
-use crate::surroundings::own;
-use crate::trust::{TRUST_VARIABLES, trusted_with};
+use crate::app::env_var;
+use crate::app::trust::{TRUST_VARIABLES, trusted_with};
+use crate::runner::{Event, OnEvent};
 
 const LOCALHOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
@@ -91,7 +91,7 @@ struct Rules {
     allowed: Vec<String>,
     /// The proxy that this machine uses, as `HTTPS_PROXY` names it.
     next_proxy: Option<NextProxy>,
-    console: Console,
+    on_event: OnEvent,
 }
 
 impl AwsProxy {
@@ -103,26 +103,26 @@ impl AwsProxy {
     pub async fn start(
         endpoint: &str,
         allowed: &[String],
-        console: Console,
+        on_event: OnEvent,
     ) -> anyhow::Result<AwsProxy> {
         let uri: http::Uri = endpoint.parse().context("reading the endpoint")?;
         let cluster = uri.authority().context("the endpoint names no host")?;
         let authority = Authority::create()?;
         let trusted = NamedTempFile::new().context("making a file for certificates")?;
         std::fs::write(trusted.path(), trusted_with(&authority))?;
-        let next_proxy = own(&["HTTPS_PROXY", "https_proxy"]);
+        let next_proxy = env_var(&["HTTPS_PROXY", "https_proxy"]);
         let rules = Arc::new(Rules {
             cluster: cluster.to_string(),
             tls: ServerTls::issued_by(authority),
             allowed: allowed.iter().map(|host| plain(host)).collect(),
             next_proxy: next_proxy.as_deref().map(NextProxy::read).transpose()?,
-            console,
+            on_event,
         });
         let listener = TcpListener::bind((LOCALHOST, 0)).await?;
         let url = format!("http://{}", listener.local_addr()?);
         let mut connections = JoinSet::new();
         connections.spawn(listen(listener, rules));
-        let has_own = own(&["AWS_ENDPOINT_URL"]).is_some();
+        let has_own = env_var(&["AWS_ENDPOINT_URL"]).is_some();
         let endpoint = (allowed.is_empty() && !has_own).then(|| endpoint.to_owned());
         Ok(AwsProxy {
             url,
@@ -137,7 +137,7 @@ impl AwsProxy {
         let trusted = self.trusted.path().to_string_lossy();
         let trust = TRUST_VARIABLES.map(|name| (name.to_owned(), trusted.to_string()));
         let proxy = ["HTTPS_PROXY", "https_proxy"].map(|name| (name.to_owned(), self.url.clone()));
-        let direct = own(&["NO_PROXY", "no_proxy"]).unwrap_or_default();
+        let direct = env_var(&["NO_PROXY", "no_proxy"]).unwrap_or_default();
         let direct = without_aws(&direct);
         let direct = ["NO_PROXY", "no_proxy"].map(|name| (name.to_owned(), direct.clone()));
         let endpoint = self.endpoint.iter();
@@ -231,8 +231,7 @@ impl Rules {
                 let why = format!("{host} is a real host of AWS, which Meridian does not serve");
                 let refusal = format!("HTTP/1.1 403 {why}\r\nContent-Length: 0\r\n\r\n");
                 client.write_all(refusal.as_bytes()).await?;
-                let line = format!("meridian: {why}; --allow {host} lets the program reach it");
-                self.console.say(line);
+                (self.on_event)(Event::AwsHostRefused(&host));
             }
             (Way::Through, None) => {
                 let mut server = match TcpStream::connect((host.as_str(), port)).await {
@@ -321,7 +320,7 @@ mod tests {
             tls: ServerTls::issued_by(Authority::create().unwrap()),
             allowed: allowed.iter().map(|&host| host.to_owned()).collect(),
             next_proxy: None,
-            console: Console::beside_a_program(),
+            on_event: Arc::new(|_| {}),
         }
     }
 

@@ -1,7 +1,6 @@
 //! Probes of the user's own application.
 
 use std::ffi::OsString;
-use std::os::fd::AsFd as _;
 use std::time::{Duration, Instant};
 
 use http_body_util::Full;
@@ -9,21 +8,20 @@ use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
 use meridian_scenario::action::{ExpectedProbe, Method, Probe};
 
-use crate::commands::test::command::{CommandRun, Ended, run_command};
-use crate::surroundings::Surroundings;
+use crate::app::{AppEnv, Exit, Output, run_process};
 
 /// How long an application may take.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Between two attempts at what is not yet as expected.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Asks the application until it is as expected, for as long as it may take; what was wrong if it
 /// never is.
-pub async fn probe(it: &ExpectedProbe, surroundings: &Surroundings) -> Result<(), String> {
+pub async fn probe(it: &ExpectedProbe, env: &AppEnv) -> Result<(), String> {
     let ends = Instant::now() + Duration::from_millis(it.within.ms().unsigned_abs());
     loop {
-        let asked = match (once(&it.probe, surroundings).await, it.fails) {
+        let asked = match (once(&it.probe, env).await, it.fails) {
             (Err(_), true) => Ok(()),
             (Ok(()), true) => Err("it succeeds, and was expected to fail".into()),
             (asked, false) => asked,
@@ -35,7 +33,7 @@ pub async fn probe(it: &ExpectedProbe, surroundings: &Surroundings) -> Result<()
     }
 }
 
-async fn once(probe: &Probe, surroundings: &Surroundings) -> Result<(), String> {
+async fn once(probe: &Probe, env: &AppEnv) -> Result<(), String> {
     let asked = async {
         match probe {
             Probe::Http {
@@ -45,15 +43,16 @@ async fn once(probe: &Probe, surroundings: &Surroundings) -> Result<(), String> 
                 status,
             } => over_http(url, *method, body, *status).await,
             Probe::Command(line) => {
-                let ended = run(line, surroundings, false).await;
-                let failure = ended.map_or_else(|why| Some(format!("{why:#}")), Ended::failure);
+                let words: Vec<OsString> = line.iter().map(Into::into).collect();
+                let ended = run_process(&words, env, &Output::Stderr, std::future::pending()).await;
+                let failure = ended.map_or_else(|why| Some(format!("{why:#}")), Exit::failure);
                 failure.map_or(Ok(()), Err)
             }
         }
     };
-    tokio::time::timeout(PATIENCE, asked)
+    tokio::time::timeout(TIMEOUT, asked)
         .await
-        .unwrap_or_else(|_| Err(format!("no answer in {} s", PATIENCE.as_secs())))
+        .unwrap_or_else(|_| Err(format!("no answer in {} s", TIMEOUT.as_secs())))
 }
 
 async fn over_http(url: &str, method: Method, body: &str, wanted: u16) -> Result<(), String> {
@@ -76,28 +75,6 @@ async fn over_http(url: &str, method: Method, body: &str, wanted: u16) -> Result
     }
 }
 
-/// Runs a command of the user to its end. What it prints goes to standard error, unless standard
-/// output is its own.
-pub async fn run(
-    line: &[String],
-    surroundings: &Surroundings,
-    leaves_output: bool,
-) -> anyhow::Result<Ended> {
-    let words: Vec<OsString> = line.iter().map(Into::into).collect();
-    let run = CommandRun {
-        words: &words,
-        surroundings,
-        variables: &[],
-        // Probes and scenarios have their own.
-        time_limit: Duration::MAX,
-        output: match leaves_output {
-            true => None,
-            false => Some(std::io::stderr().as_fd().try_clone_to_owned()?.into()),
-        },
-    };
-    run_command(run, std::future::pending()).await
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -114,7 +91,7 @@ mod tests {
             fails,
             within,
         };
-        super::probe(&it, &Surroundings::default()).await
+        super::probe(&it, &AppEnv::default()).await
     }
 
     #[tokio::test]
@@ -139,7 +116,7 @@ mod tests {
             fails: false,
             within: meridian_scenario::Span::of_ms(10_000),
         };
-        assert_eq!(super::probe(&it, &Surroundings::default()).await, Ok(()));
+        assert_eq!(super::probe(&it, &AppEnv::default()).await, Ok(()));
     }
 
     #[tokio::test]

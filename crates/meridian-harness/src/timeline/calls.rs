@@ -5,7 +5,7 @@ use meridian_proto::v1::GetClockRequest;
 use meridian_scenario::request::material;
 use meridian_scenario::{Call, CallEnd, import};
 
-use super::stage::Stage;
+use super::state::RunState;
 use crate::call_failed::CallFailed;
 use crate::client::{Cluster, Region};
 
@@ -34,13 +34,13 @@ impl From<String> for Stopped {
 /// # Errors
 /// The scenario asks for what there is not.
 pub async fn call(
-    stage: &Stage,
+    state: &RunState,
     cluster: &Cluster,
     region: &Region,
     call: &Call,
 ) -> Result<CallEnd, String> {
-    match answer(stage, cluster, region, call).await {
-        Ok(response) => Ok(CallEnd::Ok(stage.answered(call, &response))),
+    match answer(state, cluster, region, call).await {
+        Ok(response) => Ok(CallEnd::Ok(state.answered(call, &response))),
         Err(Stopped::Impossible(what)) => Err(what),
         Err(Stopped::Failed(failed)) if failed.definite => Ok(CallEnd::Error {
             code: failed.code.unwrap_or_else(|| "Unreachable".into()),
@@ -51,12 +51,12 @@ pub async fn call(
 }
 
 async fn answer(
-    stage: &Stage,
+    state: &RunState,
     cluster: &Cluster,
     region: &Region,
     call: &Call,
 ) -> Result<Response, Stopped> {
-    let request = stage.bindings().request(call)?;
+    let request = state.bindings().request(call)?;
     if let Call::Encrypt { by: Some(by), .. } = call {
         let region = region.asked_by(by).map_err(|error| error.to_string())?;
         return Ok(region.call(&request).await?);
@@ -79,7 +79,7 @@ async fn answer(
         Some(span) => Some(now(cluster, region.name()).await?.plus_ms(span.ms())),
     };
     let token = parameters.import_token.clone();
-    let bindings = stage.bindings();
+    let bindings = state.bindings();
     let request = bindings.import_request(call, token, wrapped, valid_to)?;
     Ok(region.call(&request).await?)
 }

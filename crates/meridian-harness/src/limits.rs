@@ -12,14 +12,18 @@ pub fn cases(limits: &[Limit], application: &Application) -> Vec<Case> {
     limits.iter().map(case).collect()
 }
 
-/// The first operation in a region that has not.
+/// Why the limit is not met: nothing was measured, or the first operation in a region that breaks it.
 fn failure(limit: &Limit, application: &Application) -> Option<String> {
     let wanted = limit.operation.map(|it| it.name());
-    let mut operations = application.operations.iter();
-    operations
-        .by_ref()
-        .filter(|it| wanted.is_none_or(|wanted| wanted == it.operation))
-        .find_map(|it| broken(&limit.what, it))
+    let is_measured = |it: &&OperationSummary| wanted.is_none_or(|name| name == it.operation);
+    let mut measured = application.operations.iter().filter(is_measured).peekable();
+    if measured.peek().is_none() {
+        let calls = wanted.unwrap_or("KMS");
+        return Some(format!(
+            "not measured: the application made no {calls} call"
+        ));
+    }
+    measured.find_map(|it| broken(&limit.what, it))
 }
 
 fn broken(limit: &LimitKind, it: &OperationSummary) -> Option<String> {
@@ -63,7 +67,11 @@ mod tests {
                 .clone()
         };
         assert_eq!(failures("Decrypt answered 90%"), None);
-        assert_eq!(failures("Encrypt answered 100%"), None);
+        assert!(
+            failures("Encrypt answered 100%")
+                .unwrap()
+                .contains("no Encrypt call")
+        );
         assert_eq!(
             failures("answered 99.9%").as_deref(),
             Some("9 of 10 Decrypt in eu-west-1 were answered")

@@ -4,7 +4,7 @@ use meridian_scenario::scenario::{Mix, Origin, Workload};
 use meridian_scenario::{Call, CallEnd};
 
 use super::calls;
-use super::stage::Stage;
+use super::state::RunState;
 use crate::client::{Cluster, Region};
 
 /// Days that a replica waits for its deletion.
@@ -12,16 +12,16 @@ const WAITING_DAYS: i32 = 7;
 
 /// Lets the clients work until all operations are done. How a call ends is the
 /// judge's to look at.
-pub async fn work(stage: &Stage, cluster: &Cluster, regions: &[Region], workload: &Workload) {
+pub async fn work(state: &RunState, cluster: &Cluster, regions: &[Region], workload: &Workload) {
     let clients = workload.clients.max(1);
     let each = workload.operations.div_ceil(clients);
     let working =
-        (0..clients).map(|client| one(stage, cluster, regions, workload.mix, client, each));
+        (0..clients).map(|client| one(state, cluster, regions, workload.mix, client, each));
     futures::future::join_all(working).await;
 }
 
 async fn one(
-    stage: &Stage,
+    state: &RunState,
     cluster: &Cluster,
     regions: &[Region],
     mix: Mix,
@@ -35,7 +35,7 @@ async fn one(
             false => (0, create(&key)),
             true => next(&key, mix, turn, regions),
         };
-        let ended = calls::call(stage, cluster, &regions[region], &call).await;
+        let ended = calls::call(state, cluster, &regions[region], &call).await;
         created |= matches!(ended, Ok(CallEnd::Ok(_)));
     }
 }

@@ -25,9 +25,14 @@ use tonic::{Extensions, Request, Status, Streaming};
 use tower::{Service, ServiceExt};
 
 use crate::call_failed::{CallFailed, PROVE_IT};
-use crate::cli::{ClientArgs, DEFAULT_ENDPOINT, DEFAULT_REGIONS};
-use crate::failure::advice;
+use crate::error::advice;
 use crate::signing::Credentials;
+
+/// Where a client looks for a cluster by default: the address of `meridian up`.
+pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:4599";
+
+/// The regions of a cluster by default.
+pub const DEFAULT_REGIONS: [&str; 3] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
 
 /// How long to wait for a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -90,11 +95,6 @@ impl Cluster {
     ///
     /// # Errors
     /// If the URL or the account makes no sense, or nothing answers.
-    pub async fn connect(args: &ClientArgs) -> anyhow::Result<Self> {
-        Self::connect_to(&args.endpoint, args.account.as_deref()).await
-    }
-
-    /// The same without the flags of a command.
     pub async fn connect_to(endpoint: &str, account: Option<&str>) -> anyhow::Result<Self> {
         let account = account
             .map(MetadataValue::try_from)

@@ -1,0 +1,49 @@
+//! The application under test: its environment, its process, and the proxy for AWS's own hosts.
+
+pub mod aws_proxy;
+pub mod trust;
+
+mod aws_config;
+mod env;
+pub(crate) mod isolate;
+mod process;
+
+use std::path::PathBuf;
+
+pub use env::AppEnv;
+pub use process::{Exit, spawn};
+pub(crate) use process::{original_limits, run_process};
+
+/// How the application is run.
+#[derive(Clone, Default)]
+pub struct AppOptions {
+    /// Answer for AWS's own hosts through an HTTPS proxy.
+    pub as_aws: bool,
+    /// Keep the user's AWS credentials and configuration.
+    pub real_aws: bool,
+    /// Reset the cluster between the tests of a pytest run.
+    pub isolate_tests: bool,
+    /// A run without any call may pass.
+    pub allow_no_calls: bool,
+    pub output: Output,
+    /// More environment variables.
+    pub variables: Vec<(String, String)>,
+}
+
+/// Where the application's output goes.
+#[derive(Clone, Default)]
+pub enum Output {
+    /// To our own standard output and standard error.
+    Inherit,
+    /// All of it to standard error.
+    #[default]
+    Stderr,
+    /// All of it into a file.
+    File(PathBuf),
+}
+
+/// The value of the first of these variables that our own environment has.
+pub fn env_var(names: &[&str]) -> Option<String> {
+    let value = |name: &&str| std::env::var(name).ok().filter(|it| !it.is_empty());
+    names.iter().find_map(value)
+}

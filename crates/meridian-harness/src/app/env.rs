@@ -1,0 +1,193 @@
+//! The environment variables that point an application at a cluster, and away from a real account.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use anyhow::Context;
+use meridian_node::is_aws_region;
+use serde::Serialize;
+use zeroize::Zeroizing;
+
+use crate::app::aws_config::AwsConfig;
+use crate::app::env_var;
+
+/// Sources of real credentials, and what belongs to them.
+const CREDENTIAL_VARIABLES: [&str; 20] = [
+    "AMAZON_ACCESS_KEY_ID",
+    "AMAZON_SECRET_ACCESS_KEY",
+    "AMAZON_SESSION_TOKEN",
+    "AWS_ACCESS_KEY",
+    "AWS_BEARER_TOKEN_BEDROCK",
+    "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+    "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+    "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+    "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+    "AWS_CREDENTIAL_EXPIRATION",
+    "AWS_CREDENTIAL_FILE",
+    "AWS_CREDENTIAL_SCOPE",
+    "AWS_DEFAULT_PROFILE",
+    "AWS_PROFILE",
+    "AWS_ROLE_ARN",
+    "AWS_ROLE_SESSION_NAME",
+    "AWS_SECRET_KEY",
+    "AWS_SECURITY_TOKEN",
+    "AWS_SESSION_TOKEN",
+    "AWS_WEB_IDENTITY_TOKEN_FILE",
+];
+
+/// Changes to the environment of a process.
+#[derive(Clone, Default, Serialize)]
+pub struct AppEnv {
+    pub set: BTreeMap<String, String>,
+    pub unset: BTreeSet<&'static str>,
+}
+
+impl AppEnv {
+    /// Sends KMS calls to the cluster, whatever the user's settings say.
+    fn for_kms(endpoint: &str) -> AppEnv {
+        let mut env = AppEnv::default();
+        env.insert("AWS_ENDPOINT_URL_KMS", endpoint);
+        env.insert("MERIDIAN_ENDPOINT", endpoint);
+        // Unsetting these is not enough: the config file may have them too.
+        env.insert("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
+        env.insert("AWS_USE_FIPS_ENDPOINT", "false");
+        env.insert("AWS_USE_DUALSTACK_ENDPOINT", "false");
+        let no_proxy = no_proxy(endpoint);
+        env.insert("NO_PROXY", &no_proxy);
+        env.insert("no_proxy", &no_proxy);
+        env
+    }
+
+    /// Sends KMS, STS and IAM calls to the cluster, with test credentials in the environment.
+    pub fn with_test_credentials(endpoint: &str) -> AppEnv {
+        let mut env = AppEnv::for_kms(endpoint);
+        env.insert("AWS_ENDPOINT_URL_STS", endpoint);
+        env.insert("AWS_ENDPOINT_URL_IAM", endpoint);
+        env.insert_test_credentials();
+        env
+    }
+
+    /// Leaves the application no way to the user's account. Writes its AWS files into `directory`.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn isolated(endpoint: &str, directory: &Path) -> anyhow::Result<AppEnv> {
+        let mut env = AppEnv::with_test_credentials(endpoint);
+        env.unset.extend(CREDENTIAL_VARIABLES);
+        env.insert("AWS_EC2_METADATA_DISABLED", "true");
+        let config = AwsConfig::of_user();
+        let write = |name: &str, text: String| {
+            let path = std::path::absolute(directory.join(name))?;
+            let written = std::fs::write(&path, text);
+            written.with_context(|| format!("writing {}", path.display()))?;
+            anyhow::Ok(path.to_string_lossy().into_owned())
+        };
+        let credentials = write("credentials", config.credentials_file())?;
+        let config_file = write("config", config.config_file(endpoint))?;
+        env.insert("AWS_CONFIG_FILE", &config_file);
+        env.insert("AWS_SHARED_CREDENTIALS_FILE", &credentials);
+        // The older SDKs for Java and Python have files of their own.
+        env.insert("AWS_CREDENTIAL_PROFILES_FILE", &credentials);
+        env.insert("BOTO_CONFIG", "/dev/null");
+        // This variable would override the endpoints of the user's profiles.
+        let own = env_var(&["AWS_ENDPOINT_URL"]);
+        let is_own = own.is_some() && own != env_var(&["MERIDIAN_ENDPOINT"]);
+        if !is_own && !config.has_endpoints() {
+            env.insert("AWS_ENDPOINT_URL", endpoint);
+        }
+        Ok(env)
+    }
+
+    /// Keeps the user's credentials, profiles and other services. A user without any credentials
+    /// gets test credentials, since an SDK signs every call.
+    pub fn with_real_aws(endpoint: &str) -> AppEnv {
+        let mut env = AppEnv::for_kms(endpoint);
+        let has_variables = env_var(&["AWS_ACCESS_KEY_ID"]).or(env_var(&CREDENTIAL_VARIABLES));
+        if has_variables.is_none() && !AwsConfig::of_user().has_profiles() {
+            env.insert_test_credentials();
+        }
+        env
+    }
+
+    /// Keeps the user's default region, if the cluster can have it. Otherwise it is the first of
+    /// `regions`.
+    pub fn set_default_region(&mut self, regions: &[String]) {
+        let configured = AwsConfig::of_user().default_region().map(str::to_owned);
+        let is_possible = |it: &String| regions.contains(it) || is_aws_region(it);
+        for names in [
+            ["AWS_REGION", "AWS_DEFAULT_REGION"],
+            ["AWS_DEFAULT_REGION", "AWS_REGION"],
+        ] {
+            let own = env_var(&names).or(configured.clone()).filter(is_possible);
+            if let Some(region) = own.as_ref().or(regions.first()) {
+                self.insert(names[0], region);
+            }
+        }
+    }
+
+    /// Sets `MERIDIAN_KEY_TENANT_7` for the key named `tenant-7` or `alias/tenant-7`.
+    pub(crate) fn add_key(&mut self, name: &str, id: &str) {
+        let name = name.strip_prefix("alias/").unwrap_or(name);
+        let plain = |c: char| match c.is_ascii_alphanumeric() {
+            true => c.to_ascii_uppercase(),
+            false => '_',
+        };
+        let name: String = name.chars().map(plain).collect();
+        self.insert(&format!("MERIDIAN_KEY_{name}"), id);
+    }
+
+    /// Adds the keys of a seed file by their aliases.
+    pub(crate) fn add_seeded_keys(&mut self, file: &Path) -> anyhow::Result<()> {
+        let text = Zeroizing::new(std::fs::read_to_string(file)?);
+        for key in &meridian_scenario::seed::read(&text)?.keys {
+            for alias in &key.aliases {
+                self.add_key(alias, &key.id.to_string());
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn insert(&mut self, name: &str, value: &str) {
+        self.set.insert(name.to_owned(), value.to_owned());
+    }
+
+    fn insert_test_credentials(&mut self) {
+        self.insert("AWS_ACCESS_KEY_ID", "test");
+        self.insert("AWS_SECRET_ACCESS_KEY", "test");
+    }
+}
+
+/// The user's `NO_PROXY` with loopback and the cluster's host.
+fn no_proxy(endpoint: &str) -> String {
+    let own = ["no_proxy", "NO_PROXY"].map(|it| env_var(&[it]).unwrap_or_default());
+    let own = own.iter().flat_map(|it| it.split(',')).map(str::trim);
+    let uri = endpoint.parse::<http::Uri>().unwrap_or_default();
+    let mut hosts = Vec::new();
+    for host in own
+        .chain(["localhost", "127.0.0.1", "::1"])
+        .chain(uri.host())
+    {
+        if !host.is_empty() && !hosts.contains(&host) {
+            hosts.push(host);
+        }
+    }
+    // Most clients understand the wildcard only when it stands alone.
+    match hosts.contains(&"*") {
+        true => "*".to_owned(),
+        false => hosts.join(","),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_gets_a_variable_by_its_name() {
+        let mut env = AppEnv::default();
+        env.add_key("alias/tenant-7", "a");
+        env.add_key("orders", "b");
+        let names: Vec<_> = env.set.keys().collect();
+        assert_eq!(names, ["MERIDIAN_KEY_ORDERS", "MERIDIAN_KEY_TENANT_7"]);
+    }
+}

@@ -1,0 +1,181 @@
+//! Runs a command of the user, and ends every process that it has started.
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::os::fd::AsFd as _;
+use std::os::unix::process::ExitStatusExt;
+use std::process::{ExitStatus, Stdio};
+use std::sync::{LazyLock, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::Context;
+use rustix::process::{
+    Pid, Resource, Rlimit, Signal, getrlimit, kill_process, kill_process_group, setrlimit,
+};
+use tokio::process::{Child, Command};
+
+use crate::app::{AppEnv, Output};
+use crate::error::{Interrupted, advice};
+
+/// The time between SIGTERM and SIGKILL.
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
+
+/// Marks the processes of one command, also those that leave its process group.
+const MARKER_VARIABLE: &str = "MERIDIAN_COMMAND_ID";
+
+/// How a command ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// By itself.
+    Status(ExitStatus),
+    TimedOut,
+    Interrupted,
+}
+
+impl Exit {
+    /// Why the command did not succeed; nothing if it did.
+    pub fn failure(self) -> Option<String> {
+        match self {
+            Exit::Status(status) if status.success() => None,
+            Exit::Status(status) => Some(match status.code() {
+                Some(code) => format!("ended with exit code {code}"),
+                None => format!("was ended by a {status}"),
+            }),
+            Exit::TimedOut => Some("took longer than its time limit".into()),
+            Exit::Interrupted => Some("was interrupted".into()),
+        }
+    }
+
+    /// The exit code that a shell would give.
+    pub fn code(self) -> u8 {
+        match self {
+            Exit::Status(status) => match (status.code(), status.signal()) {
+                (Some(code), _) => u8::try_from(code).unwrap_or(1),
+                (None, signal) => 128 + u8::try_from(signal.unwrap_or(0)).unwrap_or(0),
+            },
+            Exit::TimedOut => 124,
+            Exit::Interrupted => Interrupted::EXIT_CODE,
+        }
+    }
+}
+
+/// Runs a command until it exits, or until `stop` says why it has to end.
+pub(crate) async fn run_process(
+    words: &[OsString],
+    env: &AppEnv,
+    output: &Output,
+    stop: impl Future<Output = Exit>,
+) -> anyhow::Result<Exit> {
+    let (program, arguments) = words.split_first().context("the command is empty")?;
+    let mut command = Command::new(program);
+    for name in &env.unset {
+        command.env_remove(name);
+    }
+    let file = match output {
+        Output::Inherit => None,
+        Output::Stderr => Some(std::io::stderr().as_fd().try_clone_to_owned()?.into()),
+        Output::File(path) => Some(File::create(path)?),
+    };
+    if let Some(file) = file {
+        command.stdout(file.try_clone()?).stderr(file);
+    }
+    let marker = uuid::Uuid::new_v4().simple().to_string();
+    command
+        .args(arguments)
+        .envs(&env.set)
+        .env(MARKER_VARIABLE, &marker)
+        .stdin(Stdio::null())
+        .process_group(0);
+    let mut child = spawn(&mut command)?;
+    let mut processes = Processes {
+        group: child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)),
+        marker: Some(marker),
+    };
+    let exit = tokio::select! {
+        status = child.wait() => {
+            // A command that ends by itself may leave a daemon on purpose, as build tools do.
+            processes.marker = None;
+            Exit::Status(status?)
+        }
+        exit = stop => exit,
+    };
+    processes.signal(Signal::TERM);
+    // Whatever is left after this is killed.
+    let _ = tokio::time::timeout(GRACE_PERIOD, child.wait()).await;
+    drop(processes);
+    child.wait().await?;
+    Ok(exit)
+}
+
+/// The limits on open files and core dumps from before a cluster changed them. The runner calls
+/// this before it starts one.
+pub(crate) fn original_limits() -> &'static Mutex<[(Resource, Rlimit); 2]> {
+    static LIMITS: LazyLock<Mutex<[(Resource, Rlimit); 2]>> = LazyLock::new(|| {
+        Mutex::new([Resource::Nofile, Resource::Core].map(|it| (it, getrlimit(it))))
+    });
+    &LIMITS
+}
+
+/// Starts a command with the resource limits that this process was started with.
+///
+/// # Errors
+/// The program does not exist or cannot be executed.
+pub fn spawn(command: &mut Command) -> anyhow::Result<Child> {
+    let original = original_limits().lock();
+    let original = original.unwrap_or_else(PoisonError::into_inner);
+    // Setting limits in the child alone would need unsafe code.
+    let current = original.map(|(resource, _)| (resource, getrlimit(resource)));
+    set_limits(&original);
+    let child = command.spawn();
+    set_limits(&current);
+    child.map_err(|error| {
+        let name = command.as_std().get_program().to_string_lossy();
+        advice(format!("{name}: {error}"), "is it installed, and in PATH?")
+    })
+}
+
+fn set_limits(limits: &[(Resource, Rlimit); 2]) {
+    for (resource, limit) in limits {
+        if let Err(error) = setrlimit(*resource, *limit) {
+            tracing::warn!(?resource, %error, "cannot set a resource limit");
+        }
+    }
+}
+
+/// A command with its descendants. Dropping it kills them.
+struct Processes {
+    group: Option<Pid>,
+    marker: Option<String>,
+}
+
+impl Processes {
+    /// An error of `kill` means that the process has already ended.
+    fn signal(&self, signal: Signal) {
+        if let Some(group) = self.group {
+            let _ = kill_process_group(group, signal);
+        }
+        let marked = self.marker.iter().flat_map(|it| marked_processes(it));
+        for pid in marked.filter(|pid| rustix::process::getpgid(Some(*pid)).ok() != self.group) {
+            let _ = kill_process(pid, signal);
+        }
+    }
+}
+
+impl Drop for Processes {
+    fn drop(&mut self) {
+        self.signal(Signal::KILL);
+    }
+}
+
+/// The processes that have inherited this marker. Finds none on a system without `/proc`.
+fn marked_processes(marker: &str) -> Vec<Pid> {
+    let wanted = format!("{MARKER_VARIABLE}={marker}");
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let marked = entries.filter_map(|entry| {
+        let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
+        let environment = std::fs::read(entry.path().join("environ")).ok()?;
+        let mut variables = environment.split(|byte| *byte == 0);
+        variables.any(|it| it == wanted.as_bytes()).then_some(pid)
+    });
+    marked.collect()
+}

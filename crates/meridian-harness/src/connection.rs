@@ -1,0 +1,82 @@
+//! One cluster, as the steps of a scenario reach it.
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+
+use anyhow::anyhow;
+use meridian_node::{Bystander, RunningCluster};
+use meridian_proto::v1::{AddFaultRequest, Fault};
+
+use crate::client::{Cluster, Region};
+
+/// Clients for a cluster and, if it runs in this process, for its nodes.
+#[derive(Clone)]
+pub struct Connection {
+    pub(crate) client: Cluster,
+    /// Direct access to a cluster in this process.
+    pub(crate) local: Option<Bystander>,
+    /// A client for each node's own port, by region and node ID.
+    nodes: BTreeMap<(String, u64), Region>,
+}
+
+impl Connection {
+    /// To a cluster in another process.
+    pub fn remote(client: Cluster) -> Connection {
+        Connection {
+            client,
+            local: None,
+            nodes: BTreeMap::new(),
+        }
+    }
+
+    /// To a cluster in this process. Its calls do not count as the application's.
+    ///
+    /// # Errors
+    /// The cluster does not accept the connection.
+    pub async fn local(cluster: &RunningCluster) -> anyhow::Result<Connection> {
+        let endpoint = format!("http://{}", reachable(cluster.front_door()));
+        let client = Cluster::connect_to(&endpoint, None).await?;
+        let client = client.into_bystander(cluster);
+        let mut nodes = BTreeMap::new();
+        for region in cluster.regions() {
+            let name = region.name.as_str();
+            for node in &region.nodes {
+                let direct = client.through(reachable(node.address))?.region(name)?;
+                nodes.insert((name.to_owned(), node.id), direct);
+            }
+        }
+        Ok(Connection {
+            client,
+            local: Some(cluster.bystander()),
+            nodes,
+        })
+    }
+
+    /// A client for a region, or for one node of it.
+    pub(crate) fn region(&self, name: &str, node: Option<u64>) -> anyhow::Result<Region> {
+        let Some(node) = node else {
+            return self.client.region(name);
+        };
+        let found = self.nodes.get(&(name.to_owned(), node)).cloned();
+        found.ok_or_else(|| anyhow!("there is no node {node} in {name}"))
+    }
+
+    /// Starts a fault. In this process it also waits until crashed nodes are down.
+    pub(crate) async fn add_fault(&self, fault: Fault) -> anyhow::Result<()> {
+        let Some(local) = &self.local else {
+            let fault = Some(fault);
+            self.client.add_fault(AddFaultRequest { fault }).await?;
+            return Ok(());
+        };
+        let added = local.add_fault(fault).await;
+        added.map_err(|status| anyhow!("{}", status.message()))
+    }
+}
+
+/// The address at which this machine reaches a listener.
+fn reachable(mut address: SocketAddr) -> SocketAddr {
+    if address.ip().is_unspecified() {
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    address
+}

@@ -1,0 +1,80 @@
+//! The HTTP API through which a test gets a cluster of its own. The client packages find it in
+//! `MERIDIAN_HARNESS`; `docs/guide/clients.md` describes it.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::routing::{delete, post};
+use axum::{Json, Router};
+use serde_json::{Value, json};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use crate::clusters::{Clusters, LeaseRequest};
+
+/// Serves until it is dropped.
+pub(crate) struct LeaseServer {
+    pub url: String,
+    _server: JoinSet<std::io::Result<()>>,
+}
+
+impl LeaseServer {
+    pub async fn start(clusters: Arc<Clusters>) -> anyhow::Result<LeaseServer> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        // Only the application learns this path, not other users of the machine or a web page.
+        let prefix = format!("/{}", uuid::Uuid::new_v4().simple());
+        let url = format!("http://{}{prefix}", listener.local_addr()?);
+        let routes = Router::new()
+            .route("/clusters", post(lease))
+            .route("/clusters/{id}", delete(release))
+            .route("/clusters/{id}/reset", post(reset))
+            .with_state(clusters);
+        let mut server = JoinSet::new();
+        server.spawn(axum::serve(listener, Router::new().nest(&prefix, routes)).into_future());
+        Ok(LeaseServer {
+            url,
+            _server: server,
+        })
+    }
+}
+
+type Response = (StatusCode, Json<Value>);
+
+/// Does the work to its end even if the client disconnects, so that no cluster is half reset.
+async fn respond(work: impl Future<Output = anyhow::Result<Value>> + Send + 'static) -> Response {
+    let done = tokio::spawn(work).await;
+    match done.unwrap_or_else(|error| Err(error.into())) {
+        Ok(body) => (StatusCode::OK, Json(body)),
+        Err(error) => {
+            let body = json!({"error": format!("{error:#}")});
+            (StatusCode::BAD_REQUEST, Json(body))
+        }
+    }
+}
+
+async fn lease(State(clusters): State<Arc<Clusters>>, body: String) -> Response {
+    respond(async move {
+        let request = match body.is_empty() {
+            true => LeaseRequest::default(),
+            false => serde_json::from_str(&body)?,
+        };
+        let member = clusters.lease(request).await?;
+        Ok(json!({
+            "id": member.number.to_string(),
+            "endpoint": member.endpoint,
+            "regions": member.regions,
+            "environment": member.env,
+        }))
+    })
+    .await
+}
+
+async fn release(State(clusters): State<Arc<Clusters>>, Path(id): Path<usize>) -> Response {
+    respond(async move { clusters.release(id).await.map(|()| json!({})) }).await
+}
+
+async fn reset(State(clusters): State<Arc<Clusters>>, Path(id): Path<usize>) -> Response {
+    respond(async move { clusters.reset(id).await.map(|()| json!({})) }).await
+}

@@ -1,0 +1,37 @@
+//! The test harness: one plan, one runner, one result.
+//!
+//! A [`Plan`] is a scenario, the cluster to run it on, and the application under test. [`run`]
+//! starts the cluster, runs the timeline and the application, and judges the history. Its
+//! [`RunResult`] holds every decision, so callers only display it.
+//!
+//! Nothing here parses a command line or prints.
+
+pub mod app;
+pub mod call_failed;
+pub mod client;
+pub mod limits;
+pub mod signing;
+
+mod clusters;
+mod connection;
+mod error;
+mod fault_results;
+mod fault_step;
+mod histories;
+mod interrupt;
+mod lease_server;
+mod plan;
+mod result;
+mod runner;
+mod shared_faults;
+mod timeline;
+
+pub use connection::Connection;
+pub use error::{Advice, Interrupted, advice};
+pub use fault_results::FaultResult;
+pub use fault_step::FaultStep;
+pub use interrupt::Interrupt;
+pub use plan::{ClusterOptions, Plan, Target};
+pub use result::{RunResult, Status, step_cases};
+pub use runner::{Control, Event, OnEvent, run};
+pub use timeline::RunState;

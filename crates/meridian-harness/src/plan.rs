@@ -1,0 +1,176 @@
+//! What to run: a scenario, its cluster and its application.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Context;
+use meridian_chaos::{Fault, Nodes};
+use meridian_kms::RegionName;
+use meridian_node::is_aws_region;
+use meridian_scenario::scenario::{ExpectedVerdict, Lags, Topology, VERSION};
+use meridian_scenario::{Action, Scenario, Span, Step, Trigger};
+
+use crate::app::AppOptions;
+use crate::connection::Connection;
+use crate::error::advice;
+use crate::fault_step::FaultStep;
+
+/// The time limit of a scenario that sets none.
+const DEFAULT_TIME_LIMIT: Span = Span::of_ms(600_000);
+
+/// One run. Flags of the command line are changes to its scenario.
+#[derive(Clone)]
+pub struct Plan {
+    pub scenario: Scenario,
+    pub target: Target,
+    pub app: AppOptions,
+    /// The scenario's `run`, whose arguments need not be UTF-8.
+    pub(crate) command: Vec<OsString>,
+    /// The text of each step that `add_fault` added, by the name of the step.
+    pub(crate) fault_texts: BTreeMap<String, String>,
+    /// Whether the run ends with the command, without waiting for the rest of the timeline.
+    pub(crate) ends_with_command: bool,
+}
+
+/// The cluster of a run.
+#[derive(Clone)]
+pub enum Target {
+    /// The runner starts a cluster in memory, records its history and judges it.
+    New(ClusterOptions),
+    /// A cluster that is already running. Only the steps are checked.
+    Running(Box<Connection>),
+}
+
+/// What the scenario does not say about a new cluster.
+#[derive(Clone, Default)]
+pub struct ClusterOptions {
+    pub seed_file: Option<PathBuf>,
+    /// A snapshot to start from.
+    pub from: Option<PathBuf>,
+    /// The address of the cluster; any free port by default.
+    pub listen: Option<SocketAddr>,
+    /// Allows unauthenticated access on an address that is not loopback.
+    pub public: bool,
+    /// Where calls for other AWS services are forwarded.
+    pub others: Option<http::Uri>,
+    /// Where to keep the history; a temporary file by default.
+    pub history: Option<PathBuf>,
+}
+
+impl Plan {
+    /// Runs a scenario as it is.
+    pub fn new(scenario: Scenario, target: Target) -> Plan {
+        Plan {
+            command: scenario.run.iter().map(OsString::from).collect(),
+            scenario,
+            target,
+            app: AppOptions::default(),
+            fault_texts: BTreeMap::new(),
+            ends_with_command: false,
+        }
+    }
+
+    /// Runs only a command. No regions given means the default ones.
+    pub fn for_command(regions: &[RegionName], target: Target) -> Plan {
+        let mut topology = Topology::default();
+        if !regions.is_empty() {
+            topology.regions = regions.iter().map(ToString::to_string).collect();
+        }
+        let scenario = Scenario {
+            version: VERSION,
+            name: "command".to_owned(),
+            about: String::new(),
+            seed: 0,
+            topology,
+            profile: Lags::Instant,
+            keys: Vec::new(),
+            timeline: Vec::new(),
+            pace: Span::default(),
+            workload: None,
+            run: Vec::new(),
+            limits: Vec::new(),
+            invariants: Vec::new(),
+            expect: ExpectedVerdict::Pass,
+            time_limit: DEFAULT_TIME_LIMIT,
+            drawn: None,
+        };
+        Plan {
+            ends_with_command: true,
+            ..Plan::new(scenario, target)
+        }
+    }
+
+    pub fn command(&self) -> &[OsString] {
+        &self.command
+    }
+
+    pub fn set_command(&mut self, command: &[OsString]) {
+        let words = command.iter().map(|it| it.to_string_lossy().into_owned());
+        self.scenario.run = words.collect();
+        self.command = command.to_vec();
+    }
+
+    /// Sets the time limit, unless the scenario has set a shorter one.
+    pub fn set_time_limit(&mut self, limit: Duration) {
+        // Leaves room to add it to a time.
+        let ms = limit.as_millis().try_into().unwrap_or(i64::MAX);
+        let limit = Span::of_ms(ms.min(i64::MAX / 1_000_000));
+        let own = &mut self.scenario.time_limit;
+        if *own == DEFAULT_TIME_LIMIT || limit < *own {
+            *own = limit;
+        }
+    }
+
+    pub fn add_region(&mut self, region: &str) {
+        let regions = &mut self.scenario.topology.regions;
+        if !regions.iter().any(|it| it == region) {
+            regions.push(region.to_owned());
+        }
+    }
+
+    /// Adds a step to the timeline, and the AWS regions that it names to the cluster.
+    ///
+    /// # Errors
+    /// The cluster cannot have the fault, for example because a region does not exist.
+    pub fn add_fault(&mut self, fault: FaultStep) -> anyhow::Result<()> {
+        let FaultStep { text, mut step } = fault;
+        let checked = self.check_step(&step);
+        checked.with_context(|| format!("invalid fault `{text}`"))?;
+        let number = self.fault_texts.len() + 1;
+        step.name = format!("--fault {number}");
+        if let Action::Fault { fault, .. } = &mut step.action {
+            fault.id = format!("fault-flag-{number}");
+        }
+        self.fault_texts.insert(step.name.clone(), text);
+        self.scenario.timeline.push(step);
+        Ok(())
+    }
+
+    fn check_step(&mut self, step: &Step) -> anyhow::Result<()> {
+        let mut regions = step.action.regions();
+        if let Trigger::Before(call) = &step.trigger {
+            regions.extend(call.region.iter().map(ToString::to_string));
+        }
+        for region in regions {
+            let known = &self.scenario.topology.regions;
+            if !known.contains(&region) && !is_aws_region(&region) {
+                return Err(advice(
+                    format!("{region:?} is not an AWS region, nor a region of this cluster"),
+                    format!("the cluster has {}; --regions sets them", known.join(", ")),
+                ));
+            }
+            self.add_region(&region);
+        }
+        if let Action::Fault { fault, .. } = &step.action {
+            let topology = &self.scenario.topology;
+            let ids: Vec<u64> = (1..=topology.nodes_per_region).collect();
+            let regions = topology.regions.iter();
+            let nodes: Nodes = regions.map(|it| (it.clone(), ids.clone())).collect();
+            Fault::checked(fault.clone(), &nodes, String::new(), 0)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,159 @@
+//! The result of a run. Terminal, JSON, JUnit, Markdown and the report only display it.
+
+use anyhow::Context;
+use meridian_judge::{History, Verdict};
+use meridian_report::{Application, Case};
+use meridian_scenario::ScenarioResult;
+use serde::Serialize;
+
+use crate::app::Exit;
+use crate::fault_results::FaultResult;
+use crate::histories::Histories;
+
+/// Why an application may have made no call.
+const NO_CALLS_CAUSES: [&str; 4] = [
+    "the command ran no test that uses KMS",
+    "the tests replace KMS with a mock, such as moto's mock_aws",
+    "the code sets its own endpoint, such as that of LocalStack; use --listen to take its place",
+    "the SDK is too old to read AWS_ENDPOINT_URL_KMS; --as-aws redirects it",
+];
+
+/// The verdict on the application.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    Survived,
+    /// The command failed or timed out.
+    Failed,
+    Interrupted,
+    /// The command succeeded without a KMS call, so nothing was tested.
+    NoCalls,
+    /// The command succeeded, and a limit or a step of the scenario was not met.
+    ExpectationNotMet,
+}
+
+pub struct RunResult {
+    /// The steps and the guarantees, as a simulated run reports them too.
+    pub outcome: ScenarioResult,
+    /// How the application ended, if there was one.
+    pub exit: Option<Exit>,
+    pub application: Application,
+    /// A case for each limit.
+    pub limits: Vec<Case>,
+    /// A case for each step of the scenario that expects something.
+    pub steps: Vec<Case>,
+    pub faults: Vec<FaultResult>,
+    /// The scenario's keys with their IDs.
+    pub keys: Vec<(String, String)>,
+    pub(crate) interrupted: bool,
+    pub(crate) allow_no_calls: bool,
+    pub(crate) histories: Option<Histories>,
+}
+
+impl RunResult {
+    pub fn status(&self) -> Status {
+        if self.interrupted {
+            Status::Interrupted
+        } else if self.command_failure().is_some() {
+            Status::Failed
+        } else if self.lacks_calls() {
+            Status::NoCalls
+        } else if self.expectations().any(|it| it.failure.is_some()) {
+            Status::ExpectationNotMet
+        } else {
+            Status::Survived
+        }
+    }
+
+    /// The exit code of `meridian test`.
+    pub fn exit_code(&self) -> u8 {
+        match (self.status(), &self.outcome.violation) {
+            (Status::Interrupted, _) => Exit::Interrupted.code(),
+            (Status::Failed, _) => self.exit.map_or(1, Exit::code),
+            (Status::NoCalls, _) => 2,
+            (_, Some(_)) => 3,
+            (Status::ExpectationNotMet, None) => 4,
+            (Status::Survived, None) => 0,
+        }
+    }
+
+    /// Why the application did not survive, as a predicate; nothing if it did.
+    pub fn failure(&self) -> Option<String> {
+        let first = |cases: &[Case], what: &str| {
+            let failed = cases.iter().find(|it| it.failure.is_some());
+            failed.map(|it| format!("{what} {}", it.name))
+        };
+        match self.status() {
+            Status::Survived => None,
+            Status::Interrupted => Exit::Interrupted.failure(),
+            Status::Failed => self.command_failure(),
+            Status::NoCalls => Some("made no KMS call".into()),
+            Status::ExpectationNotMet => first(&self.limits, "breaks a limit:")
+                .or_else(|| first(&self.steps, "is not as expected at")),
+        }
+    }
+
+    pub fn command_failure(&self) -> Option<String> {
+        self.exit?.failure()
+    }
+
+    /// The likely causes if the application made no call and had to; otherwise none.
+    pub fn no_calls_causes(&self) -> &'static [&'static str] {
+        match self.lacks_calls() && !self.interrupted {
+            true => &NO_CALLS_CAUSES,
+            false => &[],
+        }
+    }
+
+    pub fn warnings(&self) -> impl Iterator<Item = &str> {
+        self.faults.iter().filter_map(|it| it.warning.as_deref())
+    }
+
+    /// The limits, then the steps.
+    pub fn expectations(&self) -> impl Iterator<Item = &Case> {
+        self.limits.iter().chain(&self.steps)
+    }
+
+    /// The cases of a report: the command under this name, then the expectations.
+    pub fn cases(&self, command: &str) -> Vec<Case> {
+        let failure = match self.status() {
+            Status::Survived | Status::ExpectationNotMet => None,
+            Status::Failed | Status::Interrupted | Status::NoCalls => self.failure(),
+        };
+        let name = command.to_owned();
+        let command = std::iter::once(Case { name, failure });
+        command.chain(self.expectations().cloned()).collect()
+    }
+
+    /// What the judge says about Meridian's own guarantees.
+    pub fn verdict(&self) -> Verdict {
+        Verdict {
+            violation: self.outcome.violation.clone(),
+            checked: self.outcome.checked.clone(),
+            timings: self.outcome.timings.clone(),
+        }
+    }
+
+    /// Reads the histories of all clusters of the run as one.
+    ///
+    /// # Errors
+    /// The run did not start its cluster, or a file cannot be read.
+    pub fn history(&self) -> anyhow::Result<History> {
+        let histories = self.histories.as_ref();
+        histories.context("the run recorded no history")?.read()
+    }
+
+    fn lacks_calls(&self) -> bool {
+        self.exit.is_some() && self.application.requests == 0 && !self.allow_no_calls
+    }
+}
+
+/// A case for each step that expects something.
+pub fn step_cases(outcome: &ScenarioResult) -> Vec<Case> {
+    let judged = outcome.steps.iter().filter(|step| step.met.is_some());
+    let steps = judged.map(|step| Case {
+        name: format!("step {}", step.step),
+        failure: (step.met == Some(false)).then(|| step.ending.words()),
+    });
+    steps.collect()
+}

@@ -1,0 +1,306 @@
+//! The one function that runs a plan on a live cluster.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use futures::future::BoxFuture;
+use meridian_scenario::action::Heal;
+use meridian_scenario::outcome::{Driver, Fired};
+use meridian_scenario::{ScenarioResult, StepRecord};
+use tokio::sync::{Mutex, mpsc};
+
+use crate::app::isolate::inject_plugin;
+use crate::app::{AppEnv, env_var, original_limits};
+use crate::clusters::{ClusterSettings, Clusters, Member};
+use crate::connection::Connection;
+use crate::error::Interrupted;
+use crate::fault_results::FaultEvidence;
+use crate::histories::{Analysis, Histories};
+use crate::interrupt::Interrupt;
+use crate::lease_server::LeaseServer;
+use crate::limits;
+use crate::plan::{ClusterOptions, Plan, Target};
+use crate::result::{RunResult, step_cases};
+use crate::shared_faults::SharedFaults;
+use crate::timeline::{CallTriggers, HeldCall, RunState, TaskContext, Timeline, TimelineResult};
+
+/// How long the regions may take to agree at the end of a scenario.
+const SCENARIO_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(60);
+/// The same at the end of a plain command, whose user is waiting for the verdict.
+const COMMAND_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Progress of a run.
+pub enum Event<'a> {
+    /// The shared cluster is ready at this endpoint.
+    ClusterStarted(&'a str),
+    StepEnded(&'a StepRecord),
+    /// The proxy refused a connection to this host of AWS.
+    AwsHostRefused(&'a str),
+}
+
+pub type OnEvent = Arc<dyn Fn(Event<'_>) + Send + Sync>;
+
+/// How a caller follows and stops one run.
+#[derive(Clone)]
+pub struct Control {
+    pub interrupt: Interrupt,
+    pub on_event: OnEvent,
+    /// What the scenario's names stand for so far.
+    pub state: RunState,
+}
+
+impl Control {
+    pub fn new(interrupt: &Interrupt, on_event: OnEvent) -> Control {
+        Control {
+            interrupt: interrupt.clone(),
+            on_event,
+            state: RunState::default(),
+        }
+    }
+}
+
+/// Starts the cluster and the proxy, runs the timeline and the application, and judges the history.
+/// It leaves no fault and no process behind.
+///
+/// A run that is interrupted on its timeline still has a result.
+///
+/// # Errors
+/// The cluster, the application or a fault from the command line cannot be started.
+/// [`Interrupted`] if the run is interrupted before or after its timeline.
+pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Result<RunResult>> {
+    Box::pin(async move {
+        let (triggers, held) = CallTriggers::new(&plan.scenario);
+        let runner = Runner {
+            plan,
+            control,
+            triggers,
+            faults: Arc::default(),
+        };
+        match &plan.target {
+            Target::New(options) => runner.on_new_cluster(options, held).await,
+            Target::Running(cluster) => runner.on_running_cluster(cluster, held).await,
+        }
+    })
+}
+
+type HeldCalls = mpsc::UnboundedReceiver<HeldCall>;
+
+struct Runner<'a> {
+    plan: &'a Plan,
+    control: &'a Control,
+    triggers: Arc<CallTriggers>,
+    faults: Arc<Mutex<SharedFaults>>,
+}
+
+impl Runner<'_> {
+    async fn on_running_cluster(
+        &self,
+        cluster: &Connection,
+        held: HeldCalls,
+    ) -> anyhow::Result<RunResult> {
+        let mut faults = self.faults.lock().await;
+        faults.add_cluster(cluster.clone()).await?;
+        drop(faults);
+        let env = AppEnv::with_test_credentials(cluster.client.endpoint());
+        let timeline = self.run_timeline(env, None, held).await?;
+        let outcome = self.outcome(&timeline);
+        Ok(self.result(outcome, &timeline, Analysis::default(), None))
+    }
+
+    async fn on_new_cluster(
+        &self,
+        options: &ClusterOptions,
+        held: HeldCalls,
+    ) -> anyhow::Result<RunResult> {
+        original_limits();
+        meridian_node::keep_hard_core_limit();
+        let directory = tempfile::tempdir().context("creating a temporary directory")?;
+        let start = Clusters::start(ClusterSettings {
+            options: options.clone(),
+            scenario: self.plan.scenario.clone(),
+            app: self.plan.app.clone(),
+            directory: directory.path().to_owned(),
+            faults: self.faults.clone(),
+            triggers: self.triggers.clone(),
+            on_event: self.control.on_event.clone(),
+        });
+        let (clusters, shared) = self.unless_interrupted(0, start).await?;
+        let clusters = Arc::new(clusters);
+        (self.control.on_event)(Event::ClusterStarted(&shared.endpoint));
+        let judged = async {
+            let server = LeaseServer::start(clusters.clone()).await?;
+            let env = self.app_env(&shared, &server, directory.path())?;
+            let timeline = self.run_timeline(env, Some(&clusters), held).await?;
+            drop(server);
+            let requests = self.control.interrupt.count().min(1);
+            let judge = self.judge(&clusters, timeline, directory);
+            self.unless_interrupted(requests, judge).await
+        };
+        let judged = judged.await;
+        for member in clusters.members().await {
+            member.stop().await;
+        }
+        judged
+    }
+
+    /// Gives up on `work` when there have been more than `requests` requests to stop.
+    async fn unless_interrupted<T>(
+        &self,
+        requests: u32,
+        work: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<T> {
+        tokio::select! {
+            biased;
+            () = self.control.interrupt.exceeds(requests) => Err(Interrupted.into()),
+            done = work => done,
+        }
+    }
+
+    fn app_env(
+        &self,
+        shared: &Member,
+        server: &LeaseServer,
+        directory: &Path,
+    ) -> anyhow::Result<AppEnv> {
+        let mut env = shared.env.clone();
+        env.set_default_region(&shared.regions);
+        env.insert("MERIDIAN_HARNESS", &server.url);
+        if let (None, Ok(program)) = (env_var(&["MERIDIAN_BIN"]), std::env::current_exe()) {
+            env.insert("MERIDIAN_BIN", &program.to_string_lossy());
+        }
+        if self.plan.app.isolate_tests {
+            // A reset of the shared cluster would remove the scenario's keys.
+            inject_plugin(&mut env, directory, !self.plan.scenario.keys.is_empty())?;
+        }
+        env.set.extend(self.plan.app.variables.iter().cloned());
+        Ok(env)
+    }
+
+    /// Runs the timeline, and ends all faults afterwards.
+    async fn run_timeline(
+        &self,
+        env: AppEnv,
+        clusters: Option<&Clusters>,
+        held: HeldCalls,
+    ) -> anyhow::Result<TimelineResult> {
+        let shared = self.faults.lock().await.cluster(0);
+        let names = self.plan.scenario.topology.regions.iter();
+        let regions = names.map(|name| shared.client.region(name));
+        let context = TaskContext {
+            state: self.control.state.clone(),
+            faults: self.faults.clone(),
+            regions: regions.collect::<anyhow::Result<_>>()?,
+            shared: Arc::new(shared),
+            env: Arc::new(env),
+        };
+        let timeline = Timeline::new(self.plan, self.control, context, clusters);
+        let timeline = timeline.run(held).await;
+        self.faults.lock().await.heal(&Heal::All).await?;
+        timeline
+    }
+
+    /// Judges and stops each cluster, and analyzes their histories.
+    async fn judge(
+        &self,
+        clusters: &Clusters,
+        timeline: TimelineResult,
+        directory: tempfile::TempDir,
+    ) -> anyhow::Result<RunResult> {
+        let timeout = match (self.control.interrupt.count(), self.plan.ends_with_command) {
+            (1.., _) => Duration::ZERO,
+            (0, true) => COMMAND_CONVERGENCE_TIMEOUT,
+            (0, false) => SCENARIO_CONVERGENCE_TIMEOUT,
+        };
+        let members = clusters.members().await;
+        let finished = members.iter().map(|member| member.finish(timeout));
+        let mut outcome = self.outcome(&timeline);
+        let mut effects = BTreeMap::new();
+        for (verdict, counts) in futures::future::try_join_all(finished).await? {
+            let late = verdict.not_healed_because;
+            let late = late.map(|why| format!("the regions did not agree in time: {why}"));
+            outcome.unmet.extend(late);
+            outcome.violation = outcome.violation.or(verdict.violation);
+            outcome.timings.add(&verdict.timings);
+            for (guarantee, times) in verdict.checked {
+                *outcome.checked.entry(guarantee).or_default() += times;
+            }
+            for (kind, times) in counts {
+                *effects.entry(kind).or_default() += times;
+            }
+        }
+        outcome.faults = Fired::live(&self.plan.scenario, &timeline.steps, &effects);
+        let histories = Histories {
+            files: members.iter().map(|it| it.history.clone()).collect(),
+            _directory: directory,
+        };
+        let analyze = tokio::task::spawn_blocking(move || (histories.analyze(), histories));
+        let (analysis, histories) = analyze.await?;
+        Ok(self.result(outcome, &timeline, analysis?, Some(histories)))
+    }
+
+    /// The outcome without a verdict.
+    fn outcome(&self, timeline: &TimelineResult) -> ScenarioResult {
+        let scenario = &self.plan.scenario;
+        let from_file = |it: &&StepRecord| !self.plan.fault_texts.contains_key(&it.step);
+        ScenarioResult {
+            name: scenario.name.clone(),
+            about: scenario.about.trim().to_owned(),
+            seed: scenario.seed,
+            driver: Driver::Live,
+            regions: scenario.topology.regions.clone(),
+            digest: None,
+            began_ms: timeline.began_ms,
+            ended_ms: timeline.ended_ms,
+            steps: timeline.steps.iter().filter(from_file).cloned().collect(),
+            trouble: timeline.setup_error.clone(),
+            expected: String::new(),
+            violation: None,
+            checked: BTreeMap::new(),
+            timings: meridian_judge::Timings::default(),
+            faults: Vec::new(),
+            unmet: Vec::new(),
+        }
+    }
+
+    fn result(
+        &self,
+        outcome: ScenarioResult,
+        timeline: &TimelineResult,
+        analysis: Analysis,
+        histories: Option<Histories>,
+    ) -> RunResult {
+        let (scenario, bindings) = (&self.plan.scenario, self.control.state.bindings());
+        let outcome = outcome.judged(scenario);
+        let evidence = FaultEvidence {
+            plan: self.plan,
+            steps: &timeline.steps,
+            analysis: &analysis,
+            bindings: &bindings,
+            triggers: &self.triggers,
+        };
+        let mut steps = step_cases(&outcome);
+        // The first step of this name is the application, which has its own verdict.
+        let application = steps.iter().position(|it| it.name == "step run");
+        if let (Some(index), false) = (application, scenario.run.is_empty()) {
+            steps.remove(index);
+        }
+        let keys = bindings.key_ids();
+        RunResult {
+            faults: evidence.results(),
+            limits: limits::cases(&scenario.limits, &analysis.application),
+            keys: keys
+                .map(|(name, id)| (name.to_owned(), id.to_string()))
+                .collect(),
+            exit: timeline.exit,
+            application: analysis.application,
+            interrupted: self.control.interrupt.is_requested(),
+            allow_no_calls: self.plan.app.allow_no_calls,
+            outcome,
+            steps,
+            histories,
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! `meridian env`: the environment that points a program at a cluster, for the client packages.
+
+use std::path::PathBuf;
+
+use anyhow::Context;
+use clap::Args;
+use meridian_harness::app::AppEnv;
+use meridian_kms::RegionName;
+
+use crate::cli::{DEFAULT_REGIONS, OutputFormat};
+use crate::console::Console;
+
+#[derive(Args)]
+pub struct EnvArgs {
+    /// URL of the cluster
+    #[arg(long, value_name = "URL")]
+    endpoint: String,
+    /// Default region, unless you have set one
+    #[arg(long, value_name = "NAME", default_value = DEFAULT_REGIONS[0])]
+    region: RegionName,
+    /// Write the AWS config and credentials files into this directory
+    #[arg(long, value_name = "DIR")]
+    directory: PathBuf,
+}
+
+pub fn run(args: &EnvArgs) -> anyhow::Result<()> {
+    let directory = &args.directory;
+    let name = directory.display();
+    std::fs::create_dir_all(directory).with_context(|| format!("creating {name}"))?;
+    let mut env = AppEnv::isolated(&args.endpoint, directory)?;
+    env.set_default_region(&[args.region.to_string()]);
+    Console::new(OutputFormat::Json).document(&serde_json::to_value(env)?);
+    Ok(())
+}

@@ -1,0 +1,112 @@
+//! The result of `meridian test` on the terminal: the application first, then Meridian, then the line
+//! that repeats the run.
+
+use std::collections::BTreeMap;
+
+use meridian_harness::Status;
+use meridian_report::Refusal;
+
+use crate::commands::test::Run;
+use crate::console::{Console, bad, bold, dim, good};
+use crate::table::Table;
+
+/// Kinds of refusals that are told on the terminal, at most.
+const REFUSALS_MAX: usize = 8;
+
+/// Tells of one run.
+pub fn show(console: Console, run: &Run) {
+    let (result, name) = (&run.result, &run.name);
+    let application = &result.application;
+    let why = result.failure().unwrap_or_default();
+    console.say("");
+    console.say(match result.status() {
+        Status::Survived => format!("{} under {name}", good("your application survives")),
+        Status::NoCalls => format!(
+            "{} under {name}: the command {why}",
+            bad("nothing was tested")
+        ),
+        _ => format!("{} under {name}: it {why}", bad("it fails")),
+    });
+    if result.no_calls_causes().is_empty() {
+        let (answered, requests) = (application.answered, application.requests);
+        console.say(format!(
+            "{answered} of its {requests} requests were answered"
+        ));
+    } else {
+        console.say("no call reached the cluster (--allow-no-calls accepts that). Likely causes:");
+        for cause in result.no_calls_causes() {
+            console.say(format!("  - {cause}"));
+        }
+    }
+    let mut kinds: BTreeMap<_, Vec<&Refusal>> = BTreeMap::new();
+    for it in application.lost() {
+        let kind = (&it.region, it.operation, it.codes());
+        kinds.entry(kind).or_default().push(it);
+    }
+    for ((region, operation, code), refusals) in kinds.iter().take(REFUSALS_MAX) {
+        let times = match refusals.len() {
+            1 => String::new(),
+            more => format!(", {more} times"),
+        };
+        console.say(format!(
+            "  {} {operation} in {region}: {code}{times}",
+            bad("✗")
+        ));
+        console.say(format!("      {}", refusals[0].cause));
+    }
+    if kinds.len() > REFUSALS_MAX {
+        console.say(format!("  and {} other kinds", kinds.len() - REFUSALS_MAX));
+    }
+    for it in result.expectations().filter(|it| it.failure.is_some()) {
+        let why = it.failure.as_deref().unwrap_or_default();
+        console.say(format!("  {} {}: {why}", bad("✗"), it.name));
+    }
+    for risk in &application.at_risk {
+        console.say(format!(
+            "  if {} were lost now, {} of {} ciphertexts could never be opened again",
+            risk.region, risk.ciphertexts, risk.of
+        ));
+    }
+    for it in &application.habits {
+        console.say(format!("  AWS advises against it: {}", it.seen));
+        console.say(format!("      {}; {}", it.risk, it.instead));
+    }
+    for fault in result.faults.iter().filter(|it| it.warning.is_none()) {
+        let calls = match fault.affected_calls {
+            1 => "1 call".to_owned(),
+            more => format!("{more} calls"),
+        };
+        console.say(format!("the fault `{}` affected {calls}", fault.fault));
+    }
+    for warning in result.warnings() {
+        console.say(format!("{} {warning}", bold("warning:")));
+    }
+    console.say(match &result.outcome.violation {
+        None => dim("Meridian kept its own promises"),
+        Some(it) => format!(
+            "{} {}: {}",
+            bad("Meridian broke a promise:"),
+            it.promise,
+            it.what
+        ),
+    });
+    console.say(dim(&format!("again: {}", run.again)));
+}
+
+/// A line for each run, if there were several.
+pub fn compare(console: Console, runs: &[Run]) {
+    if runs.len() < 2 {
+        return;
+    }
+    console.say("");
+    let mut table = Table::new(["PROFILE", "THE COMMAND", "ANSWERED"]);
+    for run in runs {
+        let application = &run.result.application;
+        table.row([
+            run.name.clone(),
+            run.result.failure().unwrap_or_else(|| "survives".into()),
+            format!("{} of {}", application.answered, application.requests),
+        ]);
+    }
+    console.table(&table);
+}

@@ -33,6 +33,7 @@ pub use snapshot::Snapshot;
 pub use start::bystander::{ArrivingCall, BeforeCall, Bystander};
 pub use start::config::{Fsync, NodeConfig, NodeOverrides, Peer, TlsFiles};
 pub use start::founding::is_aws_region;
+pub use start::machine_limits::keep_hard_core_limit;
 pub use start::places::{NodePlace, RegionPlace};
 pub use start::process::OpenToAnybody;
 pub use start::secrets::{create_certificates, create_secrets, refuse_public, renew_certificates};

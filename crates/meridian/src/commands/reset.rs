@@ -1,7 +1,5 @@
 //! `meridian reset`: returns a running cluster to its seed.
 
-pub mod post;
-
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::Value;
@@ -17,7 +15,7 @@ pub struct ResetArgs {
 
 pub async fn run(args: ResetArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let answer = post::post(&args.client.endpoint, "/reset").await?;
+    let answer = args.client.connect().await?.post("/reset").await?;
     let answer: Value = serde_json::from_slice(&answer).context("reading the answer")?;
     console.say("the cluster is reset");
     console.document(&answer);

@@ -8,7 +8,6 @@ use meridian_node::Snapshot;
 use serde_json::json;
 
 use crate::cli::ClientArgs;
-use crate::commands::reset::post::post;
 use crate::console::Console;
 
 #[derive(Args)]
@@ -33,7 +32,7 @@ enum SnapshotCommand {
 pub async fn run(args: SnapshotArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     let SnapshotCommand::Save { file } = args.command;
-    let bytes = post(&args.client.endpoint, "/snapshot").await?;
+    let bytes = args.client.connect().await?.post("/snapshot").await?;
     let snapshot = Snapshot::from_bytes(&bytes).context("reading the cluster's snapshot")?;
     snapshot.write(&file)?;
     let (regions, keys) = (snapshot.regions(), snapshot.key_count());

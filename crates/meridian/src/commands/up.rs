@@ -18,8 +18,8 @@ use meridian_node::{
     AuditFiles, OpenToAnybody, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings,
 };
 
-use crate::cli::{DEFAULT_REGIONS, OutputFormat, listen_address};
-use crate::commands::up::introduction::{addresses, introduce, url};
+use crate::cli::{DEFAULT_REGIONS, OutputFormat, listen_address, plain_url};
+use crate::commands::up::introduction::{addresses, introduce};
 use crate::commands::up::tls::TlsArgs;
 use crate::console::{Console, bad, good};
 use crate::failure::{Interrupted, advice};
@@ -32,7 +32,7 @@ const HEALTHY_WITHIN: Duration = Duration::from_secs(30);
 /// How long to wait until the regions of a recorded cluster agree before it stops.
 const AT_REST_WITHIN: Duration = Duration::from_secs(5);
 
-const DEFAULT_DATA_DIR: &str = "./meridian-data";
+pub const DEFAULT_DATA_DIR: &str = "./meridian-data";
 
 #[derive(Args)]
 pub struct UpArgs {
@@ -142,13 +142,6 @@ pub struct UpArgs {
     pub output: OutputFormat,
 }
 
-/// Reads a URL that begins with `http://`.
-fn plain_url(text: &str) -> Result<http::Uri, String> {
-    let url: Option<http::Uri> = text.parse().ok();
-    let url = url.filter(|it| it.scheme_str() == Some("http") && it.path() == "/");
-    url.ok_or_else(|| "write it like http://127.0.0.1:4566".into())
-}
-
 /// Reads `HOST=ADDR`.
 fn xks_proxy(text: &str) -> Result<(String, String), String> {
     let (host, address) = text.split_once('=').ok_or("HOST=ADDR is expected")?;
@@ -222,9 +215,7 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         match cluster.wait_until_healthy(HEALTHY_WITHIN).await {
             Ok(()) => {
                 say_seeded(console, cluster.wait_until_seeded().await?);
-                gallery
-                    .opens(&cluster, &url(reached(cluster.front_door())))
-                    .await?;
+                gallery.opens(&cluster).await?;
                 if args.open {
                     open_in_browser(console, &page);
                 }

@@ -6,10 +6,10 @@ use std::net::SocketAddr;
 use meridian_node::{RegionPlace, RunningCluster};
 use serde_json::{Map, Value, json};
 
-use crate::commands::test::verdict::shell_word;
 use crate::commands::up::reached;
 use crate::commands::up::tls::Tls;
 use crate::console::{Console, bad, bold, dim};
+use crate::shell::shell_word;
 use crate::table::Table;
 use crate::trust::TRUST_VARIABLES;
 

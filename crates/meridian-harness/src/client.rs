@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
 use http::{HeaderMap, Method, StatusCode};
@@ -23,16 +23,24 @@ use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Extensions, Request, Status, Streaming};
 use tower::{Service, ServiceExt};
+use zeroize::Zeroizing;
 
 use crate::call_failed::{CallFailed, PROVE_IT};
-use crate::cli::{ClientArgs, DEFAULT_ENDPOINT, DEFAULT_REGIONS};
-use crate::failure::advice;
+use crate::error::advice;
 use crate::signing::Credentials;
+
+/// Where a client looks for a cluster by default: the address of `meridian up`.
+pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:4599";
+
+/// The regions of a cluster by default.
+pub const DEFAULT_REGIONS: [&str; 3] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
 
 /// How long to wait for a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the answer to one call.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// The same for a reset, which may have to seed a data directory again.
+const POST_TIMEOUT: Duration = Duration::from_secs(600);
 /// The same for a verdict, which has every ciphertext tried in every region.
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(3600);
 
@@ -90,11 +98,6 @@ impl Cluster {
     ///
     /// # Errors
     /// If the URL or the account makes no sense, or nothing answers.
-    pub async fn connect(args: &ClientArgs) -> anyhow::Result<Self> {
-        Self::connect_to(&args.endpoint, args.account.as_deref()).await
-    }
-
-    /// The same without the flags of a command.
     pub async fn connect_to(endpoint: &str, account: Option<&str>) -> anyhow::Result<Self> {
         let account = account
             .map(MetadataValue::try_from)
@@ -180,27 +183,56 @@ impl Cluster {
 
     async fn page<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let body = tokio::time::timeout(CALL_TIMEOUT, self.get(path)).await;
-        let body = body.unwrap_or_else(|_| Err(anyhow::anyhow!("no answer in time")));
+        let body = body.unwrap_or_else(|_| Err(anyhow!("no answer in time")));
         let page = body.and_then(|body| {
             serde_json::from_slice(&body).context("not the answer of a front door")
         });
         page.with_context(|| format!("asking for {}{path}", self.endpoint))
     }
 
+    /// Sends a `POST` without a body. Returns the body of the response, which may hold secrets.
+    ///
+    /// # Errors
+    /// The cluster refuses, or does not answer.
+    pub async fn post(&self, path: &str) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+        let url = format!("{}{path}", self.endpoint);
+        let response = tokio::time::timeout(POST_TIMEOUT, self.send(Method::POST, path)).await;
+        let response = response.unwrap_or_else(|_| Err(anyhow!("no answer in time")));
+        let (status, body) = response.with_context(|| format!("calling {url}"))?;
+        let body = Zeroizing::new(Vec::from(body));
+        if status.is_success() {
+            return Ok(body);
+        }
+        let refusal: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
+        Err(match (refusal["error"].as_str(), status) {
+            (Some(why), StatusCode::FORBIDDEN) => advice(
+                why,
+                "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the access key of a user with this right",
+            ),
+            (Some(why), _) => anyhow!("{why}"),
+            (None, _) => anyhow!("{url} answers {status}: it may be an earlier release"),
+        })
+    }
+
     /// Goes over the connection that gRPC uses: the front door speaks both.
-    async fn get(&self, path: &str) -> anyhow::Result<Bytes> {
-        let mut request = http::Request::get(path).body(tonic::body::Body::empty())?;
-        self.sign(request.headers_mut(), (Method::GET, path, &[]), ANY_REGION);
+    async fn send(&self, method: Method, path: &str) -> anyhow::Result<(StatusCode, Bytes)> {
+        let request = http::Request::builder().method(&method).uri(path);
+        let mut request = request.body(tonic::body::Body::empty())?;
+        self.sign(request.headers_mut(), (method, path, &[]), ANY_REGION);
         let mut channel = self.channel.clone();
-        let answer = channel.ready().await?.call(request).await?;
-        let status = answer.status();
+        let (head, body) = channel.ready().await?.call(request).await?.into_parts();
+        Ok((head.status, body.collect().await?.to_bytes()))
+    }
+
+    async fn get(&self, path: &str) -> anyhow::Result<Bytes> {
+        let (status, body) = self.send(Method::GET, path).await?;
         // A cluster that is not healthy answers with this one, and says why.
         let answered = status.is_success() || status == StatusCode::SERVICE_UNAVAILABLE;
         if status == StatusCode::FORBIDDEN {
             return Err(advice("callers have to prove who they are", PROVE_IT));
         }
         anyhow::ensure!(answered, "status {status}");
-        Ok(answer.into_body().collect().await?.to_bytes())
+        Ok(body)
     }
 
     /// The region of this name, whether or not the cluster has it.

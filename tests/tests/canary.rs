@@ -155,8 +155,10 @@ async fn pages(cluster: &LocalCluster, secrets: &Secrets) -> Vec<Find> {
     let mut found = Vec::new();
     for place in NodeName::all() {
         for path in ["/metrics", "/regions", "/health"] {
-            let (code, page) = cluster.page(place, path).await.expect("the node runs");
-            assert_eq!(code, 200, "{path} at {place}");
+            // /health answers 503 during an election, which a busy machine can cause at any time.
+            let get = async || cluster.page(place, path).await.expect("the node runs");
+            let what = format!("{path} at {place} answers 200");
+            let (_, page) = eventually(&what, WITHIN, get, |(code, _)| *code == 200).await;
             assert!(page.contains(place.region) || path == "/health", "{page}");
             for (name, needle) in &secrets.needles {
                 found.extend(

@@ -16,7 +16,6 @@ timeline:
     call: {encrypt: {key: orders, as: old}}
   - step: cut
     after: before
-    for: 2s
     fault: {link: {from: us-east-1, to: eu-west-1, both_directions: true}, cut: {}}
   - step: new
     after: cut
@@ -28,6 +27,7 @@ timeline:
     region: us-east-1
     call: {rotate: {key: orders}}
     expect: {error: KMSInvalidStateException}
+  - {step: healed, after: too-early, heal: cut}
   - step: there-too
     when: {key: orders, in: [eu-west-1], material: 2}
     region: eu-west-1

@@ -86,6 +86,27 @@ impl Server {
         Ok(server)
     }
 
+    /// A cluster without a data directory, as soon as it is ready.
+    ///
+    /// # Errors
+    /// The process does not start.
+    pub async fn ephemeral_cluster(
+        regions: &[&str],
+        nodes_per_region: u64,
+    ) -> anyhow::Result<Server> {
+        let (regions, nodes) = (regions.join(","), nodes_per_region.to_string());
+        let arguments = [
+            "serve-cluster",
+            "--regions",
+            &regions,
+            "--nodes-per-region",
+            &nodes,
+        ];
+        let mut server = Server::spawn(&arguments).await?;
+        server.ready().await?;
+        Ok(server)
+    }
+
     /// A cluster that listens and may have no leaders yet.
     ///
     /// # Errors

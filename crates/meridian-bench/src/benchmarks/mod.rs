@@ -7,6 +7,7 @@ mod grpc_wire;
 mod json_wire;
 mod memory;
 mod pending_rotation;
+mod reset;
 mod start;
 
 use clap::ValueEnum;
@@ -37,6 +38,8 @@ pub enum Benchmark {
     Disk,
     /// Time from starting a cluster to its first leaders
     Start,
+    /// CPU time of a reset against that of a start
+    Reset,
 }
 
 impl Benchmark {
@@ -62,6 +65,7 @@ impl Benchmark {
             Benchmark::Memory => "Resident memory of the process per 10,000 keys",
             Benchmark::Disk => "Disk space of three nodes in one process",
             Benchmark::Start => "Start of a cluster",
+            Benchmark::Reset => "Reset of an ephemeral cluster, three regions of three nodes",
         }
     }
 
@@ -81,6 +85,7 @@ impl Benchmark {
             Benchmark::Memory => memory::run(report).await,
             Benchmark::Disk => disk::run(report).await,
             Benchmark::Start => start::run(effort, report).await,
+            Benchmark::Reset => reset::run(effort, report).await,
         }
     }
 }

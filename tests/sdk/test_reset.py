@@ -4,6 +4,7 @@ import base64
 import http.client
 import json
 import shutil
+import socket
 import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -143,9 +144,9 @@ def test_connections_survive_a_reset(seeded):
     "fault",
     [
         {"region": EU, "crash": {}},
-        {"node": f"{EU}/1", "replace": {}},
-        {"node": f"{EU}/1", "pause": {}},
-        {"region": EU, "fill_disk": {}},
+        pytest.param({"node": f"{EU}/1", "replace": {}}, marks=pytest.mark.slow),
+        pytest.param({"node": f"{EU}/1", "pause": {}}, marks=pytest.mark.slow),
+        pytest.param({"region": EU, "fill_disk": {}}, marks=pytest.mark.slow),
         {"region": EU, "slow_disk": {"by_ms": 600_000}},
         {"link": LINK, "pause": {}},
     ],
@@ -164,6 +165,7 @@ def test_a_reset_works_under_a_fault_and_no_message_from_before_arrives(seeded, 
     assert key_ids(seeded, EU) == {IMPORTED, new}
 
 
+@pytest.mark.slow
 def test_a_delayed_message_does_not_bring_a_key_back(seeded):
     us = seeded.kms(US)
     key = create_key(us, MultiRegion=True)["KeyId"]
@@ -242,6 +244,7 @@ def test_a_data_directory_is_reset_only_if_that_is_allowed(tmp_path):
         assert key_ids(cluster, US) == {GENERATED, key}
 
 
+@pytest.mark.slow
 def test_a_start_finishes_a_reset_that_was_killed(tmp_path):
     data = tmp_path / "data"
     with started(Cluster(tmp_path, (US,), 3, data=data)) as cluster:
@@ -253,6 +256,33 @@ def test_a_start_finishes_a_reset_that_was_killed(tmp_path):
     with started(Cluster(tmp_path, (US,), 3, data=data)) as cluster:
         assert key_ids(cluster, US) == set()
         assert not (data / "reset-pending").exists()
+
+
+def test_a_cluster_of_node_processes_refuses(tmp_path):
+    create = [binary(), "secrets", "create", "--regions", US, "--dir", tmp_path]
+    subprocess.run(create, check=True, capture_output=True, timeout=CALL_S)
+    cluster = Cluster(tmp_path, (US,), 1)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        cluster.port = free.getsockname()[1]
+    (tmp_path / "node.toml").write_text(f"""
+        region = "{US}"
+        node_id = 1
+        listen = "{cluster.address}"
+        peer_listen = "127.0.0.1:0"
+        cluster_secret_file = "cluster.key"
+        root_key_file = "{US}.key"
+        allow_chaos = true
+        regions.{US} = [{{id = 1, address = "127.0.0.1:0"}}]
+    """)
+    command = [binary(), "node", "--config", "node.toml"]
+    with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE) as node:
+        try:
+            assert b"serves clients" in node.stdout.readline()
+            for route in ("POST /reset", "POST /snapshot", "GET /convergence"):
+                status, body = cluster.http(*route.split())
+                assert status == 409 and "`meridian node`" in json.loads(body)["error"]
+        finally:
+            node.kill()
 
 
 def test_each_route_needs_its_right_and_is_audited(tmp_path):

@@ -74,6 +74,7 @@ def test_a_cluster_goes_on_from_a_snapshot_and_is_reset_to_it(tmp_path):
             reset(cluster)
 
 
+@pytest.mark.slow
 def test_snapshots_are_consistent_while_regions_replicate(tmp_path):
     stop = threading.Event()
 

@@ -1,7 +1,7 @@
 //! The addresses of all nodes of the cluster, and the connections to them.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::node_client::NodeClient;
@@ -9,6 +9,7 @@ use meridian_raft::NodeId;
 use tokio::sync::watch;
 use tonic::transport::Channel;
 
+use crate::core::Core;
 use crate::peers::answering::Answering;
 use crate::peers::network::{Network, NodeName};
 
@@ -55,12 +56,17 @@ pub struct Directory {
 struct Connections {
     network: Arc<Network>,
     channels: Mutex<HashMap<String, Channel>>,
+    /// The nodes in this process, by peer address.
+    local: RwLock<HashMap<String, Weak<Core>>>,
 }
 
 impl Connections {
     fn new(network: Arc<Network>) -> Arc<Connections> {
-        let channels = Mutex::default();
-        Arc::new(Connections { network, channels })
+        Arc::new(Connections {
+            network,
+            channels: Mutex::default(),
+            local: RwLock::default(),
+        })
     }
 }
 
@@ -162,6 +168,26 @@ impl Directory {
     /// How the nodes reach each other.
     pub fn network(&self) -> Arc<Network> {
         self.connections().network.clone()
+    }
+
+    /// A node of this process has started at a peer address.
+    pub fn set_local(&self, peer_address: &str, core: &Arc<Core>) {
+        let connections = self.connections();
+        let mut local = connections
+            .local
+            .write()
+            .unwrap_or_else(PoisonError::into_inner);
+        local.insert(peer_address.to_owned(), Arc::downgrade(core));
+    }
+
+    /// The node at a peer address, if it is in this process. It may have stopped.
+    pub fn local(&self, peer_address: &str) -> Option<Arc<Core>> {
+        let connections = self.connections();
+        let local = connections
+            .local
+            .read()
+            .unwrap_or_else(PoisonError::into_inner);
+        local.get(peer_address)?.upgrade()
     }
 
     /// A client for the node at a peer address.

@@ -1,4 +1,5 @@
-//! Raft messages between the nodes of a region, over gRPC.
+//! Raft messages between the nodes of a region: over gRPC, or by a direct call if the other node is
+//! in the same process. Encoding them for HTTP/2 would be most of the cost of a reset.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +8,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::RaftMessage;
-use meridian_raft::{NodeId, Transport, TransportError};
+use meridian_raft::{HandleError, NodeId, Transport, TransportError};
 
 use crate::peers::directory::Directory;
 
@@ -31,6 +32,17 @@ impl Transport for GrpcTransport {
             let unreachable = |why: &dyn ToString| TransportError::Unreachable(why.to_string());
             let address = self.directory.address(&self.region, target);
             let address = address.ok_or_else(|| unreachable(&"not in the configuration"))?;
+            if let Some(core) = self.directory.local(&address) {
+                let handled = tokio::time::timeout(timeout, core.group.handle(kind, payload)).await;
+                return handled.map_err(|_| TransportError::Timeout)?.map_err(
+                    |error| match error {
+                        HandleError::Malformed(why) | HandleError::Failed(why) => {
+                            TransportError::Refused(why)
+                        }
+                        HandleError::Stopped => unreachable(&"the node is stopping"),
+                    },
+                );
+            }
             let mut client = self
                 .directory
                 .client(&address)

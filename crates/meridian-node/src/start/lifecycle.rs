@@ -8,13 +8,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, try_join_all};
 use meridian_chaos::Faults;
 use meridian_kms::RegionName;
 use meridian_scenario::seed::Seed;
 
 use crate::clock::machine_now_ms;
 use crate::snapshot::Snapshot;
+use crate::start::all_regions::LocalRegion;
 use crate::start::client_ports::Clients;
 use crate::start::initial_state;
 use crate::start::node::Listeners;
@@ -170,7 +171,7 @@ impl Lifecycle {
                 config,
                 // Its supervisor tries again, and logs the error.
                 listeners: listeners.ok(),
-                restored: Some(memory),
+                memory,
             });
         }
         self.nodes.restart_nodes(nodes);
@@ -214,27 +215,19 @@ impl Lifecycle {
         stopped
     }
 
-    /// Waits until all nodes run, and every region has a leader that can answer.
     async fn wait_for_nodes(&self) -> anyhow::Result<()> {
         let process = &self.nodes.process;
+        let mut regions = Vec::new();
         for (name, region) in process.regions.here() {
             let nodes = process.directory.nodes(&name).len();
-            let started = async {
-                loop {
-                    if region.running().count() == nodes
-                        && let Some(leader) = region.pick().filter(|it| it.core().is_leader())
-                        && leader.core().barrier().await
-                    {
-                        return;
-                    }
-                    tokio::time::sleep(Duration::from_millis(1)).await;
-                }
-            };
-            let started = tokio::time::timeout(START_TIMEOUT, started).await;
-            started
-                .with_context(|| format!("the nodes of {name} did not start; the log says why"))?;
+            regions.push(async move {
+                let elected =
+                    tokio::time::timeout(START_TIMEOUT, elect_leader(&region, nodes)).await;
+                elected
+                    .with_context(|| format!("the nodes of {name} did not start; the log says why"))
+            });
         }
-        Ok(())
+        try_join_all(regions).await.map(drop)
     }
 
     async fn keep_seeded_states(&self) -> anyhow::Result<()> {
@@ -280,6 +273,26 @@ impl Lifecycle {
         let process = &self.nodes.process;
         process.regions.ready().await;
         process.generation.get().states.converged(timeout).await
+    }
+}
+
+/// Waits until all nodes of a region run, and it has a leader that can answer.
+async fn elect_leader(region: &LocalRegion, nodes: usize) {
+    const POLL: Duration = Duration::from_millis(1);
+    while region.running().count() < nodes {
+        tokio::time::sleep(POLL).await;
+    }
+    if let Some(node) = region.pick() {
+        // By itself it would wait for one heartbeat first.
+        node.core().group.trigger_election().await;
+    }
+    loop {
+        if let Some(leader) = region.pick().filter(|it| it.core().is_leader())
+            && leader.core().barrier().await
+        {
+            return;
+        }
+        tokio::time::sleep(POLL).await;
     }
 }
 

@@ -94,6 +94,9 @@ impl RunningNode {
     ) -> anyhow::Result<RunningNode> {
         let (core, waiting) = core(process, config, memory, replaces).await?;
         process.metrics.watch(&core);
+        if process.is_whole(&config.region) {
+            core.directory.set_local(&config.peer_listen, &core);
+        }
         if let Some(recorder) = &core.recorder {
             recorder.node_started(&core);
         }

@@ -53,8 +53,8 @@ pub struct NewNode {
     pub config: NodeConfig,
     /// It binds its addresses itself if it gets none.
     pub listeners: Option<Listeners>,
-    /// Set if its storage was given an initial state; a node with a directory ignores the value.
-    pub restored: Option<Memory>,
+    /// The storage of a node without a directory.
+    pub memory: Memory,
 }
 
 /// What is left of a node that was told to stop.
@@ -72,8 +72,6 @@ struct Supervisor {
     memory: Memory,
     /// For the first start.
     listeners: Option<Listeners>,
-    /// Whether it stands for election at its first start, without waiting for a timeout.
-    campaigns: bool,
     stop: watch::Receiver<bool>,
 }
 
@@ -109,7 +107,7 @@ impl RunningNodes {
             let node = NewNode {
                 config,
                 listeners: Some(listeners),
-                restored: None,
+                memory: Memory::default(),
             };
             RunningNodes::start(process, vec![node]).await
         })
@@ -200,9 +198,8 @@ impl RunningNodes {
     fn supervisor(&self, node: NewNode) -> Supervisor {
         Supervisor {
             process: self.process.clone(),
-            campaigns: node.restored.is_some() && node.config.node_id == 1,
             config: node.config,
-            memory: node.restored.unwrap_or_default(),
+            memory: node.memory,
             listeners: node.listeners,
             stop: self.stop_nodes.subscribe(),
         }
@@ -355,9 +352,6 @@ impl Supervisor {
         };
         let memory = self.memory.clone();
         let node = RunningNode::start(process, config, listeners, memory, replaces).await?;
-        if std::mem::take(&mut self.campaigns) {
-            node.kms().core().group.trigger_election().await;
-        }
         let kms = Some(node.kms().clone());
         process.regions.set(&config.region, config.node_id, kms);
         Ok(node)

@@ -10,6 +10,7 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use meridian_api::Scope;
 use meridian_kms::RegionName;
+use meridian_raft::Memory;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -119,7 +120,7 @@ impl RunningCluster {
             let memories =
                 initial_state::store(&process, data_dir, configs, &snapshot.states()).await?;
             for (node, memory) in nodes.iter_mut().zip(memories) {
-                node.restored = Some(memory);
+                node.memory = memory;
             }
         }
         let seed = process.seeding.seed();
@@ -313,7 +314,7 @@ async fn all_listen(
         nodes.push(NewNode {
             config,
             listeners: Some(listeners),
-            restored: None,
+            memory: Memory::default(),
         });
     }
     Ok(nodes)

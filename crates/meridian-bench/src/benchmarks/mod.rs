@@ -9,6 +9,7 @@ mod long_report;
 mod long_scenario;
 pub mod memory;
 mod pending_rotation;
+mod reset;
 mod start;
 mod test_run;
 
@@ -48,6 +49,8 @@ pub enum Benchmark {
     MillionCalls,
     /// A simulated scenario against one with a tenth of the steps
     LongScenario,
+    /// CPU time of a reset against that of a start
+    Reset,
 }
 
 impl Benchmark {
@@ -77,6 +80,7 @@ impl Benchmark {
             Benchmark::RefusedCalls => "`meridian test`: refused calls against answered ones",
             Benchmark::MillionCalls => "`meridian test`: memory of a long run",
             Benchmark::LongScenario => "A simulated scenario against one with a tenth of the steps",
+            Benchmark::Reset => "Reset of an ephemeral cluster, three regions of three nodes",
         }
     }
 
@@ -100,6 +104,7 @@ impl Benchmark {
             Benchmark::RefusedCalls => test_run::refused(effort, report).await,
             Benchmark::MillionCalls => test_run::memory(effort, report).await,
             Benchmark::LongScenario => long_scenario::run(effort, report).await,
+            Benchmark::Reset => reset::run(effort, report).await,
         }
     }
 }

@@ -57,6 +57,10 @@ impl Lines {
         }}));
     }
 
+    fn reset(&mut self, at_ms: i64) {
+        self.0.push(json!({"type": "reset", "at_ms": at_ms}));
+    }
+
     fn history(&self) -> History {
         let regions = ["us-east-1", "eu-west-1"].map(|name| name.parse().expect("a region"));
         History {
@@ -175,4 +179,57 @@ fn a_cause_names_what_happened_to_the_key_later_in_a_region_that_was_added() {
     let mut builder = ApplicationBuilder::new(&history.regions[..1]);
     history.seen.iter().for_each(|event| builder.see(event));
     assert_eq!(builder.finish(&history.regions), lines.analyze());
+}
+
+#[test]
+fn a_refusal_is_not_explained_by_keys_on_the_other_side_of_a_reset() {
+    let mut lines = Lines::default();
+    lines.saw(0, US, "Disabled");
+    lines.saw(0, EU, "Enabled");
+    lines.call(100, US, "Encrypt", Some("DisabledException"));
+    lines.reset(200);
+    lines.saw(210, US, "Enabled");
+    lines.call(300, EU, "Encrypt", Some("NotFoundException"));
+    lines.call(5000, US, "Encrypt", None);
+    let wanted = [
+        "the key was Disabled in us-east-1; it could not be used until the end",
+        "eu-west-1 has no replica of this key; us-east-1 has it",
+    ];
+    assert_eq!(lines.causes(), wanted);
+    assert_eq!(lines.analyze().operations[US].longest_outage_ms, 10);
+}
+
+#[test]
+fn ciphertexts_at_risk_and_keys_left_are_counted_at_each_reset() {
+    let mut lines = Lines::default();
+    for (at_ms, regions) in [(0, &[US][..]), (1000, &[US, EU]), (2000, &[US])] {
+        for region in regions {
+            lines.saw(at_ms, *region, "Enabled");
+        }
+        lines.call(at_ms + 100, US, "Encrypt", None);
+        lines.reset(at_ms + 200);
+    }
+    let application = lines.analyze();
+    let risks = application.at_risk.iter();
+    let risks: Vec<_> = risks
+        .map(|it| (&*it.region, it.ciphertexts, it.of))
+        .collect();
+    assert_eq!(
+        (risks, application.keys_left),
+        (vec![("us-east-1", 2, 3)], 1)
+    );
+}
+
+#[test]
+fn a_fault_affects_no_call_on_the_other_side_of_a_reset() {
+    let mut lines = Lines::default();
+    lines.begin(0, "region crash", json!({"region": US}), json!({}));
+    lines.call(100, US, "Encrypt", Some("NoLeader"));
+    lines.reset(110);
+    lines.begin(120, "node pause", json!({"region": US}), json!({}));
+    lines.end(200, "node pause", 1);
+    lines.call(300, US, "Encrypt", Some("NoLeader"));
+    assert_eq!(lines.affected(), [1, 0]);
+    assert_eq!(lines.analyze().faults[0].ended_ms, Some(110));
+    assert_eq!(lines.causes()[1], "us-east-1 had no leader");
 }

@@ -78,6 +78,7 @@ impl Holdings {
             HistoryEvent::Gone { region, key, .. } => {
                 self.keys.entry(*key).or_default().remove(region);
             }
+            HistoryEvent::Reset { .. } => self.settle(),
             _ => {}
         }
     }

@@ -51,6 +51,7 @@ impl ApplicationBuilder {
             HistoryEvent::Saw { at_ms, region, key } => {
                 self.keys.see(self.epoch, *at_ms, *region, key);
             }
+            HistoryEvent::Reset { .. } => self.epoch += 1,
             _ => {}
         }
     }

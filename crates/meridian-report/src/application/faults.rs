@@ -10,6 +10,7 @@ pub(super) struct FaultLog {
     pub(super) all: Vec<LoggedFault>,
     /// Indexes of the faults whose end has not been seen, by ID.
     active: BTreeMap<String, usize>,
+    last_reset_ms: Option<i64>,
 }
 
 pub(super) struct LoggedFault {
@@ -18,6 +19,8 @@ pub(super) struct LoggedFault {
     pub(super) site: FaultSite,
     /// The only operation that it applies to, if it names one.
     pub(super) operation: Option<String>,
+    /// The time of the last reset before it.
+    pub(super) last_reset_ms: Option<i64>,
     pub(super) began_ms: i64,
     pub(super) ended_ms: Option<i64>,
     /// How often it had an effect. Only the event of its end says so.
@@ -43,13 +46,14 @@ impl FaultLog {
                 fault,
             } => {
                 if let Some(replaced) = self.active.insert(id.clone(), self.all.len()) {
-                    self.all[replaced].ended_ms.get_or_insert(*at_ms);
+                    self.all[replaced].ended_ms = Some(*at_ms);
                 }
                 self.all.push(LoggedFault {
                     id: id.clone(),
                     kind: kind.clone(),
                     site: *site,
                     operation: fault["calls"]["operation"].as_str().map(str::to_owned),
+                    last_reset_ms: self.last_reset_ms,
                     began_ms: *at_ms,
                     ended_ms: None,
                     effects: None,
@@ -57,8 +61,14 @@ impl FaultLog {
             }
             HistoryEvent::FaultEnded { at_ms, id, struck } => {
                 if let Some(index) = self.active.remove(id) {
-                    self.all[index].ended_ms.get_or_insert(*at_ms);
+                    self.all[index].ended_ms = Some(*at_ms);
                     self.all[index].effects = Some(*struck);
+                }
+            }
+            HistoryEvent::Reset { at_ms } => {
+                self.last_reset_ms = Some(*at_ms);
+                for index in std::mem::take(&mut self.active).into_values() {
+                    self.all[index].ended_ms = Some(*at_ms);
                 }
             }
             _ => {}

@@ -77,6 +77,11 @@ pub(super) fn impacts(faults: &[LoggedFault], requests: &Requests) -> Vec<FaultI
 
 fn affected_calls(fault: &LoggedFault, calls: &BTreeMap<(Target, bool), CallTimes>) -> u64 {
     let candidates_since = |from_ms: i64| -> u64 {
+        let from_ms = from_ms.max(
+            fault
+                .last_reset_ms
+                .map_or(i64::MIN, |it| it.saturating_add(1)),
+        );
         let classes = calls.iter();
         classes
             .filter(|((target, is_answered), _)| can_affect(fault, *target, *is_answered))

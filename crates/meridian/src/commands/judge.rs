@@ -101,6 +101,8 @@ fn faults(history: &History) -> BTreeMap<&str, u64> {
 fn read(file: &Path) -> anyhow::Result<History> {
     let name = file.display();
     let text = std::fs::read_to_string(file).with_context(|| format!("reading {name}"))?;
-    History::read(&meridian_compat::history::upgrade(&text))
-        .with_context(|| format!("reading {name}"))
+    let upgraded = meridian_compat::history::upgrade(&text);
+    // A long history has tens of megabytes, and its events take as much again.
+    drop(text);
+    History::read(&upgraded).with_context(|| format!("reading {name}"))
 }

@@ -23,6 +23,7 @@ QUICK = (
     "a change of an application is seen at once",
     "a refused call leads to the change",
     "a link is pulled apart",
+    "a region has imported what it was missing",
     "the timeline compares two moments",
     "the arrow keys go through what happened",
     "the page runs no script but its own",

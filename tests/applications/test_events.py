@@ -77,6 +77,30 @@ def description(event: dict) -> str | None:
     return event["key"]["description"] if event["type"] == "saw" else None
 
 
+def replica_state(event: dict) -> str | None:
+    return event["key"]["state"] if event["type"] == "saw" and not event["key"]["author"] else None
+
+
+def test_a_reader_that_comes_back_is_told_changes_statuses_and_actions(tmp_path: Path):
+    with started(Cluster(tmp_path, (US, EU), 1)) as cluster:
+        session = boto3.Session("test", "test")
+        us, eu = (session.client("kms", it, endpoint_url=cluster.endpoint) for it in (US, EU))
+        key = us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+        reader = Reader(cluster.endpoint)
+        reader.until(lambda it: it["type"] == "now")
+        us.replicate_key(KeyId=key, ReplicaRegion=EU)
+        reader.until(lambda it: replica_state(it) == "Enabled")
+        eu.disable_key(KeyId=key)
+        reader.until(lambda it: replica_state(it) == "Disabled")
+
+    disabled = reader.events[-1]
+    name = disabled["key"]["key"]
+    assert disabled["changes"] == [{"type": "DisableKey"}]
+    status = disabled["statuses"][name]
+    assert status["sentences"][0] == f"{EU} cannot use the key: it is Disabled there."
+    assert {"action": "enable", "region": EU} in disabled["actions"][name]
+
+
 def test_a_reader_goes_on_after_another_region_has_started_again(tmp_path: Path):
     with nodes(tmp_path, US, EU) as (endpoint, other):
         session = boto3.Session("test", "test", region_name=EU)

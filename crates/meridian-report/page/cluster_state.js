@@ -2,7 +2,6 @@
 // report holds the events of a run, and a running cluster sends them.
 
 import { addCalls, KEPT_MS } from "./calls.js";
-import { changes } from "./changes.js";
 import { addRefusal } from "./refusals.js";
 import { firstAfter } from "./time.js";
 import { keyName, short } from "./words.js";
@@ -38,6 +37,15 @@ export function nothing(regions = []) {
 export function learn(cluster, event) {
   cluster.toMs = Math.max(cluster.toMs, event.at_ms ?? 0);
   LEARN[event.type]?.(cluster, event);
+  for (const [key, status] of Object.entries(event.statuses ?? {})) {
+    const statuses = cluster.keys.get(key)?.statuses;
+    // The clocks of two processes may differ.
+    const at_ms = Math.max(event.at_ms, statuses?.at(-1)?.at_ms ?? -Infinity);
+    statuses?.push({ ...status, at_ms });
+  }
+  for (const [key, actions] of Object.entries(event.actions ?? {})) {
+    if (cluster.keys.has(key)) cluster.keys.get(key).actions = actions;
+  }
   cluster.learned += 1;
 }
 
@@ -47,7 +55,7 @@ const LEARN = {
     Object.assign(cluster, nothing(regions), known);
   },
 
-  saw(cluster, { at_ms, region, key, earlier }) {
+  saw(cluster, { at_ms, region, key, earlier, changes = [] }) {
     const life = cluster.keys.get(key.key) ?? newLife(key.key);
     cluster.keys.set(key.key, life);
     const spans = (life.spans[region] ??= []);
@@ -64,7 +72,7 @@ const LEARN = {
     // What is told about the time before is no change.
     const isNews = before || (!earlier && at_ms !== (last?.to_ms ?? cluster.fromMs));
     const place = { at_ms, region, key: key.key, atPrimary: (before ?? key).author };
-    if (isNews) note(cluster, place, changes(before, key));
+    if (isNews) note(cluster, place, changes.map(asCall));
     end(spans, at_ms);
     spans.push(spanOf(key, at_ms, earlier));
   },
@@ -97,15 +105,15 @@ const LEARN = {
     for (const { spans } of cluster.keys.values()) end(spans[region], at_ms);
   },
 
-  fault_began(cluster, { at_ms, id, kind, site, fault }) {
+  fault_began(cluster, { at_ms, id, kind, site, fault, words }) {
     const same = cluster.faults.findLast((it) => it.id === id);
     // One that begins again the moment it ends goes on, unless another one has taken its place.
     if (same?.ended_ms === at_ms && JSON.stringify(same.fault) === JSON.stringify(fault)) {
       same.ended_ms = null;
       return;
     }
-    const places = placesOf(site);
-    cluster.faults.push({ id, kind, fault, places, began_ms: at_ms, ended_ms: null, struck: 0 });
+    const about = { id, kind, fault, words, places: placesOf(site) };
+    cluster.faults.push({ ...about, began_ms: at_ms, ended_ms: null, struck: 0 });
   },
 
   fault_ended(cluster, { at_ms, id, struck }) {
@@ -135,6 +143,9 @@ const LEARN = {
 /** What a region says of a key, without what changes only because time passes. */
 const timeless = (snapshot) => JSON.stringify({ ...snapshot, days_until_deletion: undefined });
 
+/** A change with the members that the page's own calls have. */
+const asCall = (it) => ({ ...it, isNew: it.new, isMultiRegion: it.multi_region });
+
 function note({ changes, regions, beganMs }, { region, ...place }, found) {
   for (const it of found) {
     const change = { ...place, region: regions[region], ...it };
@@ -149,7 +160,7 @@ function note({ changes, regions, beganMs }, { region, ...place }, found) {
 function turn({ type, atPrimary }) {
   // An alias that moves leaves the one key before it comes to the other.
   if (type === "DeleteAlias") return -1;
-  if (["can rotate", "RotateKeyOnDemand"].includes(type)) return 2;
+  if (["MaterialReady", "RotateKeyOnDemand"].includes(type)) return 2;
   return atPrimary ? 0 : 1;
 }
 
@@ -158,7 +169,15 @@ function became(outcome) {
   return outcome === "Cancelled" ? "unknown" : "refused";
 }
 
-const newLife = (key) => ({ key, materials: [], changes: 0, changedMs: 0, spans: [] });
+const newLife = (key) => ({
+  key,
+  materials: [],
+  changes: 0,
+  changedMs: 0,
+  spans: [],
+  statuses: [],
+  actions: [],
+});
 
 function end(spans, at_ms) {
   const last = spans?.at(-1);
@@ -197,6 +216,11 @@ export function keyAt(life, ms) {
     const span = then(spans);
     return span && span.to_ms > ms ? span : undefined;
   });
+}
+
+/** What the cluster says about a key at a moment: its `level`, `sentences` and `undelivered` messages. */
+export function statusAt({ statuses }, ms) {
+  return statuses[firstAfter(statuses, ms) - 1] ?? { level: "ok", sentences: [] };
 }
 
 /** The regions that do not answer at a moment. */

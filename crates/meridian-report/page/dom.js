@@ -97,13 +97,20 @@ export function table(headings, rows) {
   );
 }
 
-/** A tick or a cross. It is drawn: a browser takes long to find a font that has them. */
+const SIGNS = {
+  true: ["good", "M4.6 8.3l2.3 2.3l4.5-4.9"],
+  false: ["bad", "M5.3 5.3l5.4 5.4m0-5.4l-5.4 5.4"],
+  undefined: ["soft", "M8 4.2v4l2.6 1.6"],
+};
+
+/** A tick, a cross, or a clock for undefined. It is drawn: finding a font for them is slow. */
 export function mark(good) {
+  const [looks, d] = SIGNS[good];
   return drawn(
     "svg",
-    { "class": good ? "sign good" : "sign bad", "viewBox": "0 0 16 16", "aria-hidden": "true" },
+    { "class": `sign ${looks}`, "viewBox": "0 0 16 16", "aria-hidden": "true" },
     drawn("circle", { cx: 8, cy: 8, r: 8 }),
-    drawn("path", { d: good ? "M4.6 8.3l2.3 2.3l4.5-4.9" : "M5.3 5.3l5.4 5.4m0-5.4l-5.4 5.4" }),
+    drawn("path", { d }),
   );
 }
 

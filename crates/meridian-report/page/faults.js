@@ -1,15 +1,14 @@
 // The faults of a run as the first rows of a picture, one for each effect and place.
 
 import { element, styled } from "./dom.js";
-import { effectWords, placeWords } from "./effects.js";
 import { profile } from "./profiles.js";
 import { count, duration, moment } from "./words.js";
 
 /** With more rows than this, a row is for a kind of fault in all places. */
 const ROWS_MAX = 9;
 
-/** A fault and its place: `us-east-1 – eu-west-1 cut`. */
-const name = ({ fault }) => `${placeWords(fault)} ${effectWords(fault)}`;
+/** A fault and its place: `us-east-1 ↔ eu-west-1 cut`. */
+const name = ({ words }) => `${words.place} ${words.effect}`;
 
 /** Faults by what they do where, those of a profile as one. */
 export function grouped(faults) {

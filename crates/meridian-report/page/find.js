@@ -1,8 +1,7 @@
 // Finds a key by its alias, its ID, a state, or by being stuck.
 
-import { keyAlias, keyAt, keysByChange } from "./cluster_state.js";
+import { keyAlias, keyAt, keysByChange, statusAt } from "./cluster_state.js";
 import { button, element, tag } from "./dom.js";
-import { isAgreed, situation } from "./material.js";
 import { count, keyName } from "./words.js";
 
 /** Results that are shown. */
@@ -15,16 +14,11 @@ export function found(cluster, text, ms) {
     const spans = keyAt(life, ms);
     const inRegions = spans.map((it) => [it?.state, it?.snapshot.aliases]);
     const names = [life.key, keyAlias(life), inRegions].flat(Infinity).join(" ").toLowerCase();
-    return words.every((word) =>
-      word === "stuck" ? isStuck(cluster, life, spans) : names.includes(word),
-    );
+    return words.every((word) => (word === "stuck" ? isStuck(life, ms) : names.includes(word)));
   });
 }
 
-export function isStuck({ regions }, life, spans) {
-  const isThere = spans.some(Boolean);
-  return isThere && (!isAgreed(regions, spans) || situation(regions, life, spans).length > 0);
-}
+const isStuck = (life, ms) => statusAt(life, ms).level !== "ok";
 
 /** A dialog that `/` opens. `open(cluster, ms)` shows it. */
 export function finder(look) {
@@ -54,7 +48,7 @@ export function finder(look) {
     const all = found(cluster, input.value, ms);
     const rows = all
       .slice(0, SHOWN)
-      .map((life) => element("li", {}, entry(cluster, life, ms, choose)));
+      .map((life) => element("li", {}, entry(life, ms, choose)));
     const rest = all.length - rows.length;
     const words = [
       rest > 0 ? `${rest} more.` : !rows.length && "No key fits.",
@@ -96,14 +90,14 @@ export function finder(look) {
   };
 }
 
-function entry(cluster, life, ms, choose) {
+function entry(life, ms, choose) {
   const spans = keyAt(life, ms);
   const states = [...new Set(spans.filter(Boolean).map((it) => it.state))];
   const where = `${states.join(", ")} in ${count(spans.filter(Boolean).length, "region")}`;
   const parts = [
     keyAlias(life) && element("b", {}, keyAlias(life), " "),
     element("code", { class: "soft" }, keyName(life.key), " "),
-    isStuck(cluster, life, spans)
+    isStuck(life, ms)
       ? tag("bad", "stuck")
       : tag("soft", states.length ? where : "not there"),
   ];

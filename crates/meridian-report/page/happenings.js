@@ -1,9 +1,7 @@
 // What happened, in words and in order: calls and their consequences, faults, refusals, and what
 // led to a refusal.
 
-import { changes } from "./changes.js";
-import { faultsAt, keyAlias, keyAt } from "./cluster_state.js";
-import { effectWords, placeWords } from "./effects.js";
+import { faultsAt, keyAlias } from "./cluster_state.js";
 import { materialName } from "./material.js";
 import { profile } from "./profiles.js";
 import { firstAfter } from "./time.js";
@@ -23,21 +21,21 @@ const WORDS = {
   "DisableKey": ({ region, key }) => `${region} disabled ${key}`,
   "ScheduleKeyDeletion": ({ region, key }) => `${region} scheduled the deletion of ${key}`,
   "CancelKeyDeletion": ({ region, key }) => `${region} cancelled the deletion of ${key}`,
-  "joined": ({ region, key }) => `${region} got its replica of ${key}`,
-  "was made": ({ region, key }) => `${region} finished its replica of ${key}`,
-  "became primary": ({ region, key }) => `${region} became the primary region of ${key}`,
-  "can rotate": ({ region, key, material }) =>
+  "ReplicaCreated": ({ region, key }) => `${region} got its replica of ${key}`,
+  "ReplicaReady": ({ region, key }) => `${region} finished its replica of ${key}`,
+  "BecamePrimary": ({ region, key }) => `${region} became the primary region of ${key}`,
+  "MaterialReady": ({ region, key, material }) =>
     `${region} heard that every region has ${material} of ${key}`,
-  "rotates by itself": ({ region, key }) => `${region} began to rotate ${key} by itself`,
-  "encrypts": ({ region, key, material }) => `${region} now encrypts ${key} under ${material}`,
-  "expired": ({ region, key, material }) => `${material} of ${key} expired in ${region}`,
-  "forgot": ({ region, key, material }) => `${region} gave up ${material} of ${key}`,
+  "AutomaticRotation": ({ region, key }) => `${region} began to rotate ${key} by itself`,
+  "MaterialCurrent": ({ region, key, material }) => `${region} now encrypts ${key} under ${material}`,
+  "MaterialExpired": ({ region, key, material }) => `${material} of ${key} expired in ${region}`,
+  "MaterialDiscarded": ({ region, key, material }) => `${region} gave up ${material} of ${key}`,
   "gone": ({ region, key }) => `${key} is gone from ${region}`,
 };
 
-function faultSentence({ fault, began_ms, ended_ms }) {
+function faultSentence({ words, began_ms, ended_ms }) {
   const lasted = ended_ms === null ? "" : ` for ${duration(ended_ms - began_ms)}`;
-  return `${placeWords(fault)}: ${effectWords(fault)}${lasted}`;
+  return `${words.place}: ${words.effect}${lasted}`;
 }
 
 /** One happening as a sentence. */
@@ -46,7 +44,7 @@ export function sentence(cluster, it) {
   if (lags) return `The lags of ${lags} ${it.type === "fault began" ? "began" : "ended"}`;
   if (it.type === "fault began") return faultSentence(it.fault);
   if (it.type === "fault ended") {
-    return `${placeWords(it.fault.fault)}: healed after ${duration(it.at_ms - it.fault.began_ms)}`;
+    return `${it.fault.words.place}: healed after ${duration(it.at_ms - it.fault.began_ms)}`;
   }
   if (it.type === "refused") {
     // Of many refusals, a running cluster tells only some.
@@ -118,15 +116,12 @@ export function idOf({ at_ms, type, region, key, material, to, alias, fault, ope
     .replaceAll(/[^\w-]/g, "_");
 }
 
-/** States that refuse calls, and how refusals call them. */
-const REFUSING = {
-  Disabled: /disabled/i,
-  PendingImport: /pending ?import|no material yet|^material \w+ was not/i,
-  PendingDeletion: /pending ?deletion/i,
-  PendingReplicaDeletion: /pending ?replica ?deletion/i,
-  Creating: /creating/i,
-  Updating: /updating/i,
-};
+/** Whether the text of a refusal names this key state, as in `is pending deletion`. */
+function namesState(text, state) {
+  const named = /no material yet|^material \w+ was not/.test(text) ? "pending import" : text;
+  const letters = named.replaceAll(" ", "").toLowerCase();
+  return state !== "Enabled" && letters.includes(state.toLowerCase());
+}
 
 /** A refusal has its exact time, but a running cluster notices a change up to so much later. */
 const NOTICED_MS = 150;
@@ -152,13 +147,13 @@ export function causeOf(cluster, refusal) {
     const isImport = (it) => isHere(it) && it.isNew && it.key === refusal.key;
     return cluster.changes.findLast((it) => isImport(it) && waits(it));
   }
-  const state = Object.keys(REFUSING).find((it) => REFUSING[it].test(cause));
-  if (!state) return undefined;
   const lives = refusal.key ? [cluster.keys.get(refusal.key)] : [...cluster.keys.values()];
-  const isThen = (it) => it.state === state && it.from_ms <= at_ms + NOTICED_MS && it.to_ms > at_ms;
+  const isThen = (it) =>
+    it.from_ms <= at_ms + NOTICED_MS && it.to_ms > at_ms && namesState(cause, it.state);
   const [life, another] = lives.filter((it) => it?.spans[place]?.some(isThen));
   if (!life || another) return undefined;
   const spans = life.spans[place];
+  const { state } = spans.find(isThen);
   const before = spans.slice(0, spans.findIndex(isThen)).findLast((it) => it.state !== state);
   const isFirst = (it) => it.key === life.key && isHere(it) && it.at_ms >= (before?.to_ms ?? 0);
   return cluster.changes.find(isFirst);
@@ -182,19 +177,32 @@ export function meanwhile(cluster, { at_ms, region, fault }) {
   return there.map((fault) => ({ at_ms: fault.began_ms, type: "fault began", fault }));
 }
 
-/** What is different at a later moment, in sentences for each region. */
+/** Changes that cancel each other. */
+const OPPOSITES = [
+  ["CreateAlias", "DeleteAlias"],
+  ["EnableKey", "DisableKey"],
+  ["ScheduleKeyDeletion", "CancelKeyDeletion"],
+  ["ImportKeyMaterial", "DeleteImportedKeyMaterial"],
+  ["ImportKeyMaterial", "MaterialExpired"],
+  ["ImportKeyMaterial", "MaterialDiscarded"],
+];
+
+const undoes = (one, other) =>
+  one.type !== other.type &&
+  ["key", "alias", "material"].every((it) => one[it] === other[it]) &&
+  OPPOSITES.some((pair) => pair.includes(one.type) && pair.includes(other.type));
+
+/** What changed between two moments and was not undone, in sentences for each region. */
 export function differences(cluster, fromMs, toMs) {
-  const lives = [...cluster.keys.values()].map((life) => [
-    life,
-    keyAt(life, fromMs),
-    keyAt(life, toMs),
-  ]);
-  return cluster.regions.map((region, place) => {
-    const changed = lives.flatMap(([{ key }, before, after]) => {
-      const [old, now] = [before[place], after[place]];
-      const found = now ? changes(old?.snapshot, now.snapshot) : old ? [{ type: "gone" }] : [];
-      return found.map((it) => sentence(cluster, { region, key, ...it }));
-    });
-    return { region, changed };
+  const { changes, regions } = cluster;
+  const between = changes.slice(firstAfter(changes, fromMs), firstAfter(changes, toMs));
+  return regions.map((region) => {
+    const left = [];
+    for (const it of between.filter((change) => change.region === region)) {
+      const undone = left.findLastIndex((earlier) => undoes(it, earlier));
+      if (undone < 0) left.push(it);
+      else left.splice(undone, 1);
+    }
+    return { region, changed: left.map((it) => sentence(cluster, it)) };
   });
 }

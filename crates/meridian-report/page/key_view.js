@@ -1,9 +1,9 @@
 // One key as each of its regions has it at a moment, and what is going on between them.
 
 import { heading } from "./board.js";
-import { keyAlias, keyAt, nameOf, silentAt } from "./cluster_state.js";
+import { keyAlias, keyAt, nameOf, silentAt, statusAt } from "./cluster_state.js";
 import { button, element, table, tag } from "./dom.js";
-import { materialColour, matrix, situation } from "./material.js";
+import { materialColour, matrix } from "./material.js";
 import { count, keyName, list, moment, short } from "./words.js";
 
 const CELLS = {
@@ -38,9 +38,9 @@ export function keyView(cluster, life, ms, { find, other } = {}) {
 
 function sentences(cluster, life, spans, ms) {
   const silent = silentAt(cluster, ms);
-  const told = silent.length
-    ? [`Of ${list(silent)}, this is only what was heard last, if anything.`]
-    : situation(cluster.regions, life, spans);
+  let told = statusAt(life, ms).sentences;
+  if (!spans.some(Boolean)) told = ["No region has the key at this moment."];
+  if (silent.length) told = [`Of ${list(silent)}, this is only what was heard last, if anything.`];
   const lines = told.map((it) => element("p", {}, it));
   if (lines.length) return element("div", { class: "situation" }, lines);
   const isOneState = new Set(spans.filter(Boolean).map((it) => it.state)).size === 1;

@@ -85,12 +85,12 @@ export const CALLS = {
 
 /** By what a scenario sees that something has come about by itself. */
 const SIGNS = {
-  "joined": () => ({}),
-  "was made": ({ state }) => ({ key_state: state }),
-  "became primary": ({ region }) => ({ primary: region }),
-  "can rotate": ({ number }) => ({ material: number, material_state: "PENDING_ROTATION" }),
-  "encrypts": ({ number }) => ({ current_material: number }),
-  "expired": ({ number }) => ({ material: number, imported: false }),
+  "ReplicaCreated": () => ({}),
+  "ReplicaReady": ({ state }) => ({ key_state: state }),
+  "BecamePrimary": ({ region }) => ({ primary: region }),
+  "MaterialReady": ({ number }) => ({ material: number, material_state: "PENDING_ROTATION" }),
+  "MaterialCurrent": ({ number }) => ({ current_material: number }),
+  "MaterialExpired": ({ number }) => ({ material: number, imported: false }),
   "gone": () => ({ absent: true }),
 };
 

@@ -1,9 +1,9 @@
 // What the map shows of a cluster at a moment: what is wrong with its links and regions, and what a
 // key is in each region.
 
-import { faultsAt, keyAt } from "./cluster_state.js";
-import { bySite, effectWords, way } from "./effects.js";
-import { isBefore, materialColour, materialName, spanLabels } from "./material.js";
+import { faultsAt, keyAt, statusAt } from "./cluster_state.js";
+import { bySite, way } from "./effects.js";
+import { materialColour, materialName, spanLabels } from "./material.js";
 import { profile } from "./profiles.js";
 import { count, list } from "./words.js";
 
@@ -51,6 +51,7 @@ function keyIn(life, span, ms) {
 }
 
 const isCut = ({ fault }) => "cut" in fault;
+const brief = ({ words }) => words.brief ?? words.effect;
 const isTorn = ({ cut, off }) => cut.some(Boolean) && !off;
 const linkName = (one, other) => `${one} – ${other}`;
 
@@ -79,7 +80,7 @@ function wayWords(faults) {
   const cuts = faults.filter(isCut);
   const always = cuts.filter(({ fault }) => !fault.period_ms);
   const told = [always, cuts, faults].find((it) => it.length) ?? [];
-  return [...new Set(told.map(({ fault }) => effectWords(fault)))];
+  return [...new Set(told.map(brief))];
 }
 
 function wordsOfAll(links) {
@@ -100,13 +101,8 @@ function linkWords({ ways, ends: [one, other] }, alike) {
 function waitingKeys({ regions, keys }, ms) {
   const found = new Map();
   for (const life of keys.values()) {
-    const spans = keyAt(life, ms);
-    const author = spans.findIndex((it) => it?.snapshot.author);
-    if (author < 0) continue;
-    const { replicas, version } = spans[author].snapshot;
-    for (const at of Object.keys(replicas).map((name) => regions.indexOf(name))) {
-      if (spans[at] && !isBefore(spans[at].snapshot.version, version)) continue;
-      const ends = [regions[Math.min(at, author)], regions[Math.max(at, author)]];
+    for (const route of statusAt(life, ms).undelivered ?? []) {
+      const ends = regions.filter((it) => route.includes(it));
       for (const site of [linkName(...ends), ...ends]) {
         found.set(site, (found.get(site) ?? new Set()).add(life));
       }
@@ -120,7 +116,7 @@ function waitingKeys({ regions, keys }, ms) {
 
 function regionAt(faults, name, waiting) {
   const own = faults.filter((it) => !profile(it));
-  const words = own.map(({ fault }) => partOf(fault) + effectWords(fault));
+  const words = own.map((it) => partOf(it.fault) + brief(it));
   const isWhole = (effect) => own.some(({ fault }) => fault.region && effect in fault);
   return {
     id: name,

@@ -5,7 +5,6 @@ import { backToNow, bar, beside, board, card, heading } from "./board.js";
 import { addCalls } from "./calls.js";
 import { learn, nothing } from "./cluster_state.js";
 import { element, folded, table, update } from "./dom.js";
-import { effectWords, placeWords } from "./effects.js";
 import { eventList } from "./event_list.js";
 import { finder } from "./find.js";
 import { headline } from "./headline.js";
@@ -122,8 +121,8 @@ function faults(faults) {
   const rows = faults.map((it) => [
     moment(it.began_ms),
     it.ended_ms === null ? "until the end" : duration(it.ended_ms - it.began_ms),
-    effectWords(it.fault),
-    placeWords(it.fault),
+    it.words.effect,
+    it.words.place,
     it.ended_ms === null ? "" : count(it.struck, "time"),
   ]);
   return table(["Began", "Lasted", "Fault", "Where", "Had an effect"], rows);

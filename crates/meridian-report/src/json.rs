@@ -1,9 +1,11 @@
 //! A run as one JSON document, for programs and for the page.
 
+use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
 use serde_json::{Value, json as document};
 
 use crate::application::Clients;
+use crate::key::{Annotated, Annotator};
 use crate::run::{PromiseStatus, Run};
 use crate::unknown::unknown;
 
@@ -34,9 +36,20 @@ pub fn json(run: &Run<'_>) -> Value {
         "promises": promises,
         "timings": run.verdict.timings,
         "violation": run.verdict.violation,
-        "events": run.history.seen.iter().filter(|it| is_shown(it)).collect::<Vec<_>>(),
+        "events": events(run.history),
         "unknown": unknown(run),
     })
+}
+
+/// The events that the page draws, with what they mean for keys.
+fn events(history: &History) -> Vec<Annotated<&HistoryEvent>> {
+    let shown = history.seen.iter().filter(|it| is_shown(it));
+    let shown: Vec<_> = shown.map(|it| (it, false)).collect();
+    let annotations = Annotator::new(history.regions.clone()).annotate(&shown);
+    let pairs = shown.into_iter().zip(annotations);
+    pairs
+        .map(|((event, _), annotations)| Annotated { event, annotations })
+        .collect()
 }
 
 /// What became of keys, and what was wrong. Calls are there in sums.

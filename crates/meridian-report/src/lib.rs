@@ -14,6 +14,7 @@ mod html;
 mod joined;
 mod json;
 mod junit;
+pub mod key;
 mod page;
 mod run;
 mod unknown;

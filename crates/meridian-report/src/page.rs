@@ -12,7 +12,6 @@ const FILES: &[(&str, &str)] = files!(
     "board.js"
     "call_rows.js"
     "calls.js"
-    "changes.js"
     "cluster_state.js"
     "copy_button.js"
     "copying.js"

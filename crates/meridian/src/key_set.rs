@@ -1,8 +1,14 @@
 //! A key set as its regions see it, each for itself, and what can be read from that.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use meridian_chaos::Fault;
+use meridian_crypto::KeySpec;
+use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
+use meridian_kms::{KeyState, KeyUsage, KmsArn, MaterialState, Timestamp, Version};
 use meridian_proto::v1::{KeySetMaterial, KeySetRotation, KeySetState};
+use meridian_report::key::{self, KeyByRegion, KeyStatus};
 
 /// State of a material that encrypts.
 pub const CURRENT: &str = "CURRENT";
@@ -20,6 +26,8 @@ pub const IMPORTED: &str = "IMPORTED";
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
     states: BTreeMap<String, KeySetState>,
+    /// The active faults, as of the last `Watch::with_faults`.
+    pub faults: Vec<Fault>,
 }
 
 impl KeySet {
@@ -38,6 +46,19 @@ impl KeySet {
     /// What the region said last.
     pub fn at(&self, region: &str) -> Option<&KeySetState> {
         self.states.get(region)
+    }
+
+    /// What the key waits for, in the sentences that the console shows too.
+    pub fn status(&self, regions: &[String], is_external: bool) -> KeyStatus {
+        let known = self.states.iter().filter_map(|(region, state)| {
+            let mut snapshot = snapshot(state)?;
+            snapshot.external = is_external;
+            Some((region.parse().ok()?, Arc::new(snapshot)))
+        });
+        let known: KeyByRegion = known.collect();
+        let silent = regions.iter().filter(|it| self.at(it).is_none());
+        let silent = silent.filter_map(|it| it.parse().ok()).collect();
+        key::key_status(&known, &silent, &self.faults)
     }
 
     /// The material as the region knows it.
@@ -100,49 +121,25 @@ pub fn short(id: &str) -> &str {
 /// What became different from one state of a region to the next, a line each.
 /// Nothing for the first state: that is no change.
 fn differences(before: Option<&KeySetState>, after: &KeySetState) -> Vec<String> {
-    let mut out = Vec::new();
     if after.deleted {
-        out.push("the key is gone".to_owned());
-        return out;
+        return vec!["the key is gone".to_owned()];
     }
-    let Some(before) = before else { return out };
-    if before.key_state != after.key_state {
-        out.push(format!(
-            "key state {} → {}",
-            before.key_state, after.key_state
-        ));
-    }
-    if before.primary_region != after.primary_region {
-        out.push(format!(
-            "primary {} → {}",
-            before.primary_region, after.primary_region
-        ));
-    }
-    let waiting = |state: &KeySetState| {
-        let rotation = state.rotation.as_ref();
-        rotation.map(|rotation| rotation.waiting_for_regions.clone())
+    let Some(before) = before else {
+        return Vec::new();
     };
-    match (&before.rotation, &after.rotation) {
-        (None, Some(rotation)) => {
-            out.push(format!("rotation to {} has begun", rotating_to(rotation)))
-        }
-        (Some(_), Some(rotation)) if waiting(before) != waiting(after) => {
-            out.push(match rotation.waiting_for_regions.as_slice() {
-                [] => "every region has confirmed the rotation".to_owned(),
-                regions => format!("rotation waits for {}", regions.join(", ")),
-            });
-        }
-        _ => {}
+    let both = snapshot(before).zip(snapshot(after));
+    let found = both.map_or_else(Vec::new, |(old, new)| key::differences(&old, &new));
+    let mut lines: Vec<String> = found.iter().map(ToString::to_string).collect();
+    // A snapshot does not have the confirmations of a rotation.
+    if let (Some(old), Some(new)) = (&before.rotation, &after.rotation)
+        && old.waiting_for_regions != new.waiting_for_regions
+    {
+        lines.push(match new.waiting_for_regions.as_slice() {
+            [] => "every region has confirmed the rotation".to_owned(),
+            regions => format!("rotation waits for {}", regions.join(", ")),
+        });
     }
-    for material in &after.materials {
-        out.extend(material_difference(before, material));
-    }
-    for gone in &before.materials {
-        if self::material(after, &gone.key_material_id).is_none() {
-            out.push(format!("material {} is gone", short(&gone.key_material_id)));
-        }
-    }
-    out
+    lines
 }
 
 /// The material that a rotation makes current, as far as there is one.
@@ -150,35 +147,62 @@ pub fn rotating_to(rotation: &KeySetRotation) -> &str {
     rotation.key_material_id.as_deref().map_or("nothing", short)
 }
 
-fn material_difference(before: &KeySetState, after: &KeySetMaterial) -> Option<String> {
-    let id = short(&after.key_material_id);
-    let held = |material: &KeySetMaterial| match material.import_state.as_deref() {
-        None => String::new(),
-        Some(IMPORTED) => ", imported".to_owned(),
-        Some(_) => ", not imported".to_owned(),
+/// A state in the form that `meridian_report::key` reads. What WatchKeySet does not send has a
+/// default value, on which neither differences nor the status depend.
+fn snapshot(state: &KeySetState) -> Option<KeySnapshot> {
+    let material = |it: &KeySetMaterial| {
+        let mut states = MaterialState::ALL.into_iter();
+        Some(MaterialSnapshot {
+            id: it.key_material_id.parse().ok()?,
+            state: states.find(|state| state.name() == it.key_material_state)?,
+            registered: Version::default(),
+            held: it.import_state.as_deref().is_none_or(|it| it == IMPORTED),
+            expires: it.valid_to.as_ref().map(Timestamp::from_proto),
+            rotated: it.rotation_date.is_some(),
+        })
     };
-    let Some(before) = material(before, &after.key_material_id) else {
-        return Some(format!(
-            "material {id}: new, {}{}",
-            after.key_material_state,
-            held(after)
-        ));
-    };
-    if before.key_material_state != after.key_material_state {
-        return Some(format!(
-            "material {id}: {} → {}{}",
-            before.key_material_state,
-            after.key_material_state,
-            held(after)
-        ));
+    let (mut replicas, mut reported) = (BTreeMap::new(), BTreeMap::new());
+    for member in state.members.iter().filter(|it| !it.is_primary) {
+        let held = member.held_key_material_ids.iter();
+        let held = held.filter_map(|it| it.parse().ok()).collect();
+        replicas.insert(member.region.parse().ok()?, Version::default());
+        reported.insert(member.region.parse().ok()?, held);
     }
-    (before.import_state != after.import_state).then(|| {
-        let done = if after.import_state.as_deref() == Some(IMPORTED) {
-            "imported"
-        } else {
-            "bytes gone"
-        };
-        format!("material {id}: {done}")
+    let rotation = state.rotation.as_ref().map(|it| {
+        let material = it.key_material_id.as_ref().and_then(|it| it.parse().ok());
+        (material, replicas.clone())
+    });
+    Some(KeySnapshot {
+        key: KmsArn::parse(&state.arn).ok()?.key()?,
+        author: state.primary_region == state.region,
+        state: KeyState::ALL
+            .into_iter()
+            .find(|it| it.name() == state.key_state)?,
+        version: Version {
+            epoch: state.epoch,
+            number: state.version,
+        },
+        primary: state.primary_region.parse().ok()?,
+        external: state.materials.iter().any(|it| it.import_state.is_some()),
+        materials: state
+            .materials
+            .iter()
+            .map(material)
+            .collect::<Option<_>>()?,
+        handing_over_to: state
+            .handing_over_to
+            .as_ref()
+            .and_then(|it| it.parse().ok()),
+        replicas,
+        reported,
+        rotation,
+        description: String::new(),
+        aliases: Vec::new(),
+        enabled: true,
+        spec: KeySpec::SymmetricDefault,
+        usage: KeyUsage::default(),
+        days_until_deletion: None,
+        on_demand_rotations: 0,
     })
 }
 
@@ -190,6 +214,7 @@ pub mod tests {
     pub fn state(materials: &[(&str, &str, bool)]) -> KeySetState {
         let current = materials.iter().find(|(_, state, _)| *state == CURRENT);
         KeySetState {
+            arn: format!("arn:aws:kms:us-east-1:000000000000:key/mrk-{:032}", 1),
             key_state: "Enabled".into(),
             role: "REPLICA".into(),
             primary_region: "us-east-1".into(),
@@ -258,42 +283,47 @@ pub mod tests {
 
     #[test]
     fn every_change_of_a_material_is_told_once() {
+        let (m1, m2) = ("1".repeat(64), "2".repeat(64));
         let mut set = KeySet::default();
-        set.learn("eu", state(&[("m1", CURRENT, true)]));
+        set.learn("eu", state(&[(&m1, CURRENT, true)]));
         let heard = state(&[
-            ("m1", CURRENT, true),
-            ("m2", PENDING_IMPORT_AND_ROTATION, false),
+            (&m1, CURRENT, true),
+            (&m2, PENDING_IMPORT_AND_ROTATION, false),
         ]);
         assert_eq!(
             set.learn("eu", heard.clone()),
-            ["material m2: new, PENDING_MULTI_REGION_IMPORT_AND_ROTATION, not imported"]
+            ["material 222222222222: new, PENDING_MULTI_REGION_IMPORT_AND_ROTATION, not imported"]
         );
         assert!(set.learn("eu", heard).is_empty());
         let imported = state(&[
-            ("m1", CURRENT, true),
-            ("m2", PENDING_IMPORT_AND_ROTATION, true),
+            (&m1, CURRENT, true),
+            (&m2, PENDING_IMPORT_AND_ROTATION, true),
         ]);
-        assert_eq!(set.learn("eu", imported), ["material m2: imported"]);
-        let switched = state(&[("m1", "NON_CURRENT", true), ("m2", CURRENT, true)]);
+        assert_eq!(
+            set.learn("eu", imported),
+            ["material 222222222222: imported"]
+        );
+        let switched = state(&[(&m1, "NON_CURRENT", true), (&m2, CURRENT, true)]);
         assert_eq!(
             set.learn("eu", switched),
             [
-                "material m1: CURRENT → NON_CURRENT, imported",
-                "material m2: PENDING_MULTI_REGION_IMPORT_AND_ROTATION → CURRENT, imported",
+                "material 111111111111: CURRENT → NON_CURRENT, imported",
+                "material 222222222222: PENDING_MULTI_REGION_IMPORT_AND_ROTATION → CURRENT, imported",
             ]
         );
-        let replaced = state(&[("m2", CURRENT, true)]);
-        assert_eq!(set.learn("eu", replaced), ["material m1 is gone"]);
+        let replaced = state(&[(&m2, CURRENT, true)]);
+        assert_eq!(set.learn("eu", replaced), ["material 111111111111 is gone"]);
     }
 
     #[test]
     fn a_rotation_tells_when_it_begins_and_for_whom_it_waits() {
+        let (m1, m2) = ("1".repeat(64), "2".repeat(64));
         let mut set = KeySet::default();
-        let mut rotating = state(&[("m1", CURRENT, true)]);
+        let mut rotating = state(&[(&m1, CURRENT, true)]);
         set.learn("us", rotating.clone());
         let waiting = |regions: &[&str]| {
             Some(KeySetRotation {
-                key_material_id: Some("m2".into()),
+                key_material_id: Some(m2.clone()),
                 waiting_for_regions: names(regions),
                 ..Default::default()
             })
@@ -301,7 +331,7 @@ pub mod tests {
         rotating.rotation = waiting(&["ap", "eu"]);
         assert_eq!(
             set.learn("us", rotating.clone()),
-            ["rotation to m2 has begun"]
+            ["rotation to 222222222222 has begun"]
         );
         rotating.rotation = waiting(&["ap"]);
         assert_eq!(set.learn("us", rotating.clone()), ["rotation waits for ap"]);

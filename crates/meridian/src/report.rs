@@ -2,12 +2,13 @@
 //! rotation waits for.
 
 use meridian_proto::v1::KeySetState;
+use meridian_report::key::KeyStatus;
 use serde_json::{Value, json};
 
 use crate::console::Console;
 use crate::export::{key_set_state, minute};
 use crate::key_set::{
-    CURRENT, IMPORTED, KeySet, NON_CURRENT, PENDING_ROTATION, material, rotating_to, short,
+    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, rotating_to, short,
 };
 use crate::locate::Located;
 use crate::table::Table;
@@ -25,18 +26,9 @@ pub fn print(console: Console, key: &Located, set: &KeySet) {
         console.table(&materials(&names, set));
     }
     console.say("");
-    unusable(&names, set)
+    waits_for(key, set)
         .iter()
         .for_each(|line| console.say(line));
-    match set.at(&names[0]) {
-        Some(primary) => next_rotation(primary)
-            .iter()
-            .for_each(|line| console.say(line)),
-        None => console.say(format!(
-            "{}, the primary, knows what the next rotation waits for, and does not answer.",
-            names[0]
-        )),
-    }
     console.document(&document(key, set));
 }
 
@@ -48,6 +40,7 @@ pub fn document(key: &Located, set: &KeySet) -> Value {
         "origin": key.origin,
         "multi_region": key.multi_region,
         "primary_region": names[0],
+        "status": status(key, set),
         "regions": names.iter().filter_map(|name| set.at(name)).map(key_set_state).collect::<Vec<_>>(),
         "silent_regions": names.iter().filter(|name| set.at(name).is_none()).collect::<Vec<_>>(),
     })
@@ -120,61 +113,46 @@ fn cell(seen: &KeySetState, id: &str, state: &str) -> String {
     words
 }
 
-/// Which regions cannot use the key for want of material, a line each.
-fn unusable(names: &[String], set: &KeySet) -> Vec<String> {
-    let states = names.iter().filter_map(|name| Some((name, set.at(name)?)));
-    let waiting = states.filter(|(_, state)| state.key_state == "PendingImport");
-    let line = |(name, state): (&String, &KeySetState)| {
-        let missing = state.materials.iter().filter(|material| {
-            let permanent = [CURRENT, NON_CURRENT].contains(&material.key_material_state.as_str());
-            permanent && material.import_state.as_deref() != Some(IMPORTED)
-        });
-        let ids: Vec<&str> = missing
-            .map(|material| short(&material.key_material_id))
-            .collect();
-        match ids.as_slice() {
-            [] => format!("{name} cannot use the key before its first material is imported."),
-            ids => {
-                let ids = ids.join(", ");
-                format!("{name} cannot use the key until it has imported {ids} (again).")
-            }
-        }
-    };
-    waiting.map(line).collect()
+/// What the key waits for and why.
+pub fn status(key: &Located, set: &KeySet) -> KeyStatus {
+    set.status(&key.region_names(), key.origin == "EXTERNAL")
 }
 
-/// What must happen before the next rotation, in plain words.
-pub fn next_rotation(primary: &KeySetState) -> Vec<String> {
-    let mut materials = primary.materials.iter();
-    let ready = materials.find(|material| material.key_material_state == PENDING_ROTATION);
-    let waits_for = match (&primary.rotation, ready) {
-        (Some(rotation), _) => {
-            let id = rotating_to(rotation);
-            format!("The rotation to {id} has begun and waits for")
-        }
+/// The sentences of the status, and then the next step of a rotation.
+pub fn waits_for(key: &Located, set: &KeySet) -> Vec<String> {
+    let mut lines = status(key, set).sentences;
+    lines.extend(set.at(key.primary().name()).and_then(next_rotation));
+    lines
+}
+
+/// Nothing while imports are pending: there the primary does not know the whole story.
+fn next_rotation(primary: &KeySetState) -> Option<String> {
+    let pending = |state: &str| {
+        primary
+            .materials
+            .iter()
+            .find(|it| it.key_material_state == state)
+    };
+    let reasons = match primary.next_rotation_waits_for.as_slice() {
+        [] => "nothing".to_owned(),
+        reasons => reasons.join(", and "),
+    };
+    Some(match (&primary.rotation, pending(PENDING_ROTATION)) {
+        _ if pending(PENDING_IMPORT_AND_ROTATION).is_some() => return None,
+        (Some(it), _) => format!("The rotation to {} waits for {reasons}.", rotating_to(it)),
         (None, Some(ready)) if primary.next_rotation_waits_for.is_empty() => {
             let id = short(&ready.key_material_id);
-            let command = format!("`meridian key rotate {}`", primary.key_id);
-            return vec![format!("Ready: {command} rotates to {id}.")];
+            format!("`meridian key rotate {}` rotates to {id}.", primary.key_id)
         }
-        (None, _) => "The next rotation waits for".to_owned(),
-    };
-    match primary.next_rotation_waits_for.as_slice() {
-        [] => vec![format!("{waits_for} nothing.")],
-        reasons => {
-            let reasons = reasons.iter().map(|reason| format!("  - {reason}"));
-            std::iter::once(format!("{waits_for}:"))
-                .chain(reasons)
-                .collect()
-        }
-    }
+        (None, _) => format!("The next rotation waits for {reasons}."),
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::key_set::CURRENT;
     use crate::key_set::tests::state;
-    use crate::key_set::{CURRENT, PENDING_IMPORT_AND_ROTATION};
 
     fn names() -> Vec<String> {
         ["us", "eu", "ap"].map(str::to_owned).to_vec()
@@ -221,29 +199,12 @@ mod tests {
     }
 
     #[test]
-    fn a_region_without_a_material_it_needs_is_named() {
-        let mut set = KeySet::default();
-        set.learn("us", state(&[("m1", CURRENT, true)]));
-        let mut lacking = state(&[
-            ("m1", "NON_CURRENT", false),
-            ("m2", CURRENT, true),
-            ("m3", PENDING_IMPORT_AND_ROTATION, false),
-        ]);
-        lacking.key_state = "PendingImport".into();
-        set.learn("eu", lacking);
-        assert_eq!(
-            unusable(&names(), &set),
-            ["eu cannot use the key until it has imported m1 (again)."]
-        );
-    }
-
-    #[test]
     fn the_reasons_of_the_primary_are_listed() {
         let mut primary = state(&[("m1", CURRENT, true)]);
-        primary.next_rotation_waits_for = vec!["eu-west-1 to import m2".into()];
+        primary.next_rotation_waits_for = vec!["new key material".into()];
         assert_eq!(
-            next_rotation(&primary),
-            ["The next rotation waits for:", "  - eu-west-1 to import m2"]
+            next_rotation(&primary).as_deref(),
+            Some("The next rotation waits for new key material.")
         );
     }
 
@@ -252,8 +213,8 @@ mod tests {
         let mut primary = state(&[("m1", CURRENT, true), ("m2", PENDING_ROTATION, true)]);
         primary.key_id = "mrk-1".into();
         assert_eq!(
-            next_rotation(&primary),
-            ["Ready: `meridian key rotate mrk-1` rotates to m2."]
+            next_rotation(&primary).as_deref(),
+            Some("`meridian key rotate mrk-1` rotates to m2.")
         );
     }
 }

@@ -10,9 +10,11 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::call_failed::CallFailed;
+use crate::client::Cluster;
 use crate::client::Region;
 use crate::key_set::KeySet;
-use meridian_proto::v1::KeySetState;
+use meridian_chaos::Fault;
+use meridian_proto::v1::{KeySetState, ListFaultsRequest};
 
 /// Pause before a stream is opened again.
 const REOPEN_PAUSE: Duration = Duration::from_millis(250);
@@ -46,6 +48,7 @@ pub enum WatchUpdate<'a> {
 
 /// The streams of one key in several regions, and what they told so far.
 pub struct Watch {
+    cluster: Cluster,
     set: KeySet,
     news: mpsc::Receiver<(String, News)>,
     /// One per region; they end when the watch is dropped.
@@ -54,13 +57,14 @@ pub struct Watch {
 
 impl Watch {
     /// Opens the streams of a key in all of the regions.
-    pub fn open(key_id: &str, regions: &[Region]) -> Self {
+    pub fn open(cluster: &Cluster, key_id: &str, regions: &[Region]) -> Self {
         let (sender, news) = mpsc::channel(64);
         let mut streams = JoinSet::new();
         for region in regions {
             streams.spawn(follow(region.clone(), key_id.to_owned(), sender.clone()));
         }
         Self {
+            cluster: cluster.clone(),
             set: KeySet::default(),
             news,
             _streams: streams,
@@ -69,6 +73,18 @@ impl Watch {
 
     /// What is known now.
     pub fn set(&self) -> &KeySet {
+        &self.set
+    }
+
+    /// What is known now, with the active faults, which explain why a key waits. If the cluster does
+    /// not list them in time, the status has no causes.
+    pub async fn with_faults(&mut self) -> &KeySet {
+        let listed = tokio::time::timeout(QUIET, self.cluster.list_faults(ListFaultsRequest {}));
+        let listed = listed.await.ok().and_then(Result::ok).unwrap_or_default();
+        let faults = listed.faults.into_iter();
+        self.set.faults = faults
+            .filter_map(|it| Fault::from_proto(it, String::new(), 0).ok())
+            .collect();
         &self.set
     }
 
@@ -107,7 +123,7 @@ impl Watch {
             let change = match tokio::time::timeout(QUIET, self.changed()).await {
                 Ok(change) => change?,
                 Err(_) => {
-                    show(WatchUpdate::Quiet(&self.set));
+                    show(WatchUpdate::Quiet(self.with_faults().await));
                     self.changed().await?
                 }
             };
@@ -157,7 +173,6 @@ async fn follow(region: Region, key_id: String, news: mpsc::Sender<(String, News
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::Cluster;
     use crate::key_set::CURRENT;
     use crate::key_set::tests::state;
     use futures::StreamExt;
@@ -222,7 +237,7 @@ mod tests {
             .iter()
             .map(|name| cluster.region(name).unwrap())
             .collect();
-        Watch::open("mrk-1", &regions)
+        Watch::open(&cluster, "mrk-1", &regions)
     }
 
     fn sees(material: &str) -> KeySetState {
@@ -236,9 +251,10 @@ mod tests {
 
     #[tokio::test]
     async fn waiting_ends_when_all_regions_have_told_the_awaited() {
+        let (m1, m2) = ("1".repeat(64), "2".repeat(64));
         let mut watch = watch(vec![
-            ("us", vec![Answer::Open(vec![sees("m1"), sees("m2")])]),
-            ("eu", vec![Answer::Open(vec![sees("m2")])]),
+            ("us", vec![Answer::Open(vec![sees(&m1), sees(&m2)])]),
+            ("eu", vec![Answer::Open(vec![sees(&m2)])]),
         ])
         .await;
         let mut changes = Vec::new();
@@ -255,7 +271,10 @@ mod tests {
             .unwrap();
         assert_eq!(
             changes,
-            ["material m2: new, CURRENT, imported", "material m1 is gone"]
+            [
+                "material 222222222222: new, CURRENT, imported",
+                "material 111111111111 is gone"
+            ]
         );
     }
 

@@ -5,6 +5,7 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, ChildStdout, Command, Output, Stdio};
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
@@ -164,7 +165,10 @@ fn a_key_is_made_imported_rotated_and_shown_in_all_regions() {
         "--region",
         "us-east-1",
     ]);
-    assert!(imported.contains("ap-southeast-2 to import"), "{imported}");
+    assert!(
+        imported.contains("waits for ap-southeast-2 and eu-west-1 to import"),
+        "{imported}"
+    );
     let refused = up.failure(&["key", "rotate", id]);
     assert!(refused.contains("KMSInvalidStateException"), "{refused}");
     assert!(refused.contains("hint:"), "{refused}");
@@ -229,6 +233,65 @@ fn a_rotation_waits_for_a_region_that_is_cut_off() {
     up.text(&["chaos", "heal", cut["id"].as_str().unwrap()]);
     line_with(&mut output, "rotated:");
     assert!(rotating.wait().unwrap().success());
+    up.stop();
+}
+
+#[test]
+fn an_import_behind_a_cut_link_is_explained_by_the_link() {
+    let dir = tempfile::tempdir().unwrap();
+    let up = Up::start(&["--ephemeral"]);
+    let file = dir.path().join("material");
+    std::fs::write(&file, [7; 32]).unwrap();
+    let file = file.to_str().unwrap();
+    let create =
+        "key create --origin external --material random --replicate-to eu-west-1 --alias pay";
+    up.text(&create.split(' ').collect::<Vec<_>>());
+    let import = |region| {
+        up.text(&[
+            "key",
+            "import",
+            "pay",
+            "--material",
+            file,
+            "--region",
+            region,
+        ])
+    };
+    let wait_for = |level: &str, sentence: &str| {
+        let deadline = Instant::now() + Duration::from_secs(30);
+        loop {
+            let status = up.json(&["key", "show", "pay"])["status"].take();
+            if status["level"] == level && status["sentences"] == serde_json::json!([sentence]) {
+                return;
+            }
+            assert!(Instant::now() < deadline, "{status}");
+        }
+    };
+    import("us-east-1");
+    wait_for(
+        "waiting",
+        "The next rotation waits for eu-west-1 to import the new key material.",
+    );
+
+    up.text(&["chaos", "cut", "us-east-1", "eu-west-1"]);
+    let sentence = "eu-west-1 has the new key material, but the primary us-east-1 has not heard of it \
+                    because the link between them is cut.";
+    let rotate = ["key", "rotate", "pay", "--output", "json"];
+    for text in [
+        import("eu-west-1"),
+        up.text(&["key", "show", "pay"]),
+        up.failure(&rotate[..3]),
+    ] {
+        assert!(text.trim_end().ends_with(sentence), "{text}");
+        assert!(!text.contains("to import"), "{text}");
+    }
+    wait_for("problem", sentence);
+    let refused: Value = serde_json::from_str(&up.failure(&rotate)).unwrap();
+    assert_eq!(refused["error"]["hint"], sentence);
+    assert_eq!(refused["error"]["code"], "KMSInvalidStateException");
+
+    up.text(&["chaos", "heal"]);
+    wait_for("ok", "The new key material is ready for RotateKeyOnDemand.");
     up.stop();
 }
 

@@ -17,6 +17,7 @@ function saw(at_ms, region, key) {
   const enabled = Math.floor(at_ms / 1000 / KEYS) % 2 > 0;
   return {
     type: "saw",
+    changes: [{ type: enabled ? "EnableKey" : "DisableKey" }],
     at_ms,
     region,
     key: {

@@ -30,6 +30,44 @@ async function sharedKey(alias) {
 /** The text of the table of a key, once it fits. */
 const table = (page, text) => page.locator(".key table", { hasText: text }).waitFor();
 
+const says = (page, text) => page.locator(".situation p", { hasText: text }).waitFor();
+
+// This comes first: later tests leave keys with problems, which the headline would be about.
+test("a region has imported what it was missing, and the primary hears of it once the link heals", async () => {
+  const page = await open();
+  await page.getByLabel("Name").fill("half");
+  await button(page, "Create").click();
+  await page.waitForURL(/key=/);
+  await page.getByText("All actions").click();
+  await page.getByRole("button", { name: `Import new material: only into ${US}` }).click();
+  await table(page, /M2.*has it(missing){2}/);
+  const headline = (name) => page.getByRole("heading", { name, level: 1 });
+  const pending = headline(`half: The next rotation waits for ${AP} and ${EU} to import`);
+  await pending.locator(".sign.soft").waitFor();
+
+  await page.mouse.click(...(await middle(page.getByRole("button", { name: `${US} – ${EU}` }))));
+  assert.deepEqual(await barriers(page), []);
+  await page.getByRole("menuitem").first().click();
+  await page.locator(".active li", { hasText: "cut" }).waitFor();
+  await page.getByRole("button", { name: `Import M2 into ${AP}` }).click();
+  await page.getByRole("button", { name: `Import M2 into ${EU}` }).click();
+  const sentence =
+    `${EU} has the new key material, but the primary ${US} has not heard of it ` +
+    "because the link between them is cut.";
+  await says(page, sentence);
+  await headline(`half: ${sentence}`).locator(".sign.bad").waitFor();
+  const healed = performance.now();
+  await page.getByRole("button", { name: "End all" }).click();
+  await table(page, /M2.*PENDING_ROTATION(has it){3}/);
+  console.log(`ready for the rotation ${Math.round(performance.now() - healed)} ms after healing`);
+  await headline("The regions agree").waitFor();
+  await event(page, `${EU} imported M2 of half`).first().waitFor();
+  await event(page, "healed after").first().click();
+  await page.keyboard.press("ArrowLeft");
+  await says(page, "because the link between them is cut.");
+  assert.deepEqual(page.complaints, []);
+});
+
 test("a change of an application is seen at once, and an earlier moment as it was", async () => {
   const page = await open();
   const key = await sharedKey("seen");
@@ -67,8 +105,6 @@ test("a refused call leads to the change that caused it, which can be copied", a
   assert.deepEqual(page.complaints, []);
 });
 
-const says = (page, text) => page.locator(".situation p", { hasText: text }).waitFor();
-
 test("a link is pulled apart, a rotation waits for the region behind it, and goes on once it heals", () =>
   rotateAcrossCut("torn", async (page, x, y) => {
     await page.mouse.move(x, y);
@@ -98,8 +134,8 @@ async function rotateAcrossCut(name, cut) {
   await page.getByRole("button", { name: "Import new material everywhere" }).click();
   await table(page, /M2.*PENDING_MULTI_REGION_IMPORT_AND_ROTATION(has it){2}missingnot heard/);
   await page.getByRole("button", { name: "Rotate to M2", disabled: true }).waitFor();
-  await page.locator(".buttons").getByText(`${AP} has not imported M2 yet.`).waitFor();
-  await says(page, `until ${AP} has imported M2`);
+  await page.locator(".buttons").getByText(`${AP} must import it first.`).waitFor();
+  await says(page, `waits for ${AP} to import the new key material`);
   await page.locator(".life", { hasText: AP }).locator(".late").first().waitFor();
   await page.getByRole("row", { name: `${US} – ${AP} cut; 1 key waits` }).waitFor();
   await page.getByRole("button", { name: "End all" }).click();
@@ -108,30 +144,6 @@ async function rotateAcrossCut(name, cut) {
   await table(page, /M2encrypts.*(has it){3}/);
   assert.deepEqual(page.complaints, []);
 }
-
-test("a region has imported what it was missing, and the primary hears of it once the link heals", async () => {
-  const page = await open();
-  await page.getByText("New key", { exact: true }).click();
-  await page.getByLabel("Name").fill("half");
-  await button(page, "Create").click();
-  await page.waitForURL(/key=/);
-  await page.getByText("All actions").click();
-  await page.getByRole("button", { name: `Import new material: only into ${US}` }).click();
-  await table(page, /M2.*has it(missing){2}/);
-
-  await page.mouse.click(...(await middle(page.getByRole("button", { name: `${US} – ${EU}` }))));
-  assert.deepEqual(await barriers(page), []);
-  await page.getByRole("menuitem").first().click();
-  await page.locator(".active li", { hasText: "cut" }).waitFor();
-  await page.getByRole("button", { name: `Import M2 into ${AP}` }).click();
-  await page.getByRole("button", { name: `Import M2 into ${EU}` }).click();
-  await says(page, `has not heard so from ${EU} yet`);
-  const healed = performance.now();
-  await page.getByRole("button", { name: "End all" }).click();
-  await table(page, /M2.*PENDING_ROTATION(has it){3}/);
-  console.log(`ready for the rotation ${Math.round(performance.now() - healed)} ms after healing`);
-  assert.deepEqual(page.complaints, []);
-});
 
 test("the timeline compares two moments, zooms, and is a table, too", async () => {
   const KeyId = await sharedKey("compared");

@@ -17,7 +17,7 @@ async function halfImported(page, name) {
   await page.getByRole("heading", { name, level: 2 }).waitFor();
   await page.getByText("All actions").click();
   await press(page, `Import new material: only into ${US}`);
-  await headline(page, `${name} waits for ${EU} and ${AP}`);
+  await headline(page, `${name}: The next rotation waits for ${AP} and ${EU} to import`);
   await page.getByText("All actions").click();
   return /mrk-\w+/.exec(page.url())[0];
 }
@@ -93,7 +93,11 @@ test("the past and a recording stay when regions are added, and the page keeps i
 
 test("a region that has lost two of its nodes has no leader", async () => {
   const page = await open();
-  for (const node of [1, 2]) await page.getByRole("button", { name: `Node ${EU}/${node}` }).click();
+  const node = (role) => page.getByRole("button", { name: new RegExp(`Node ${EU}/. ${role}`) });
+  // The leader comes last. Otherwise the other two could elect one in between.
+  await node("follows").first().click();
+  await node("does not answer").waitFor();
+  await node("leads").click();
   await headline(page, `No leader in ${EU}`);
   await page.getByRole("button", { name: `${EU} no leader` }).waitFor();
   await press(page, "End all");

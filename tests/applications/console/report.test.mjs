@@ -15,7 +15,7 @@ test("from a broken promise one gets to its first cause", async () => {
   await page.getByText(/^At \d/).waitFor();
   assert.match(page.url(), /at=\d+/);
   await page.getByRole("button", { name: "Back to the end" }).click();
-  await page.getByText("each take themselves for the primary region").waitFor();
+  await page.getByText("each claim to be the primary region").waitFor();
   assert.deepEqual(page.complaints, []);
 });
 

@@ -67,7 +67,13 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     (
         "meridian-report",
-        &["meridian-crypto", "meridian-judge", "meridian-kms"],
+        &[
+            "meridian-chaos",
+            "meridian-crypto",
+            "meridian-judge",
+            "meridian-kms",
+            "meridian-proto",
+        ],
     ),
     (
         "meridian-scenario",

@@ -7,10 +7,12 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
 use meridian_proto::node::v1::EventPosition;
+use meridian_report::key::{Annotated, Annotator};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::events::annotate::annotate;
 use crate::events::event::{Event, LiveEvent};
 use crate::events::recent_events::{Batch, RecentEvents, Since};
 
@@ -36,7 +38,7 @@ pub trait Source: Send + Sync {
 pub struct Message {
     /// Where a reader goes on that comes back. If it is empty, at the beginning.
     pub id: Option<String>,
-    pub event: Option<Event>,
+    pub event: Option<Annotated<Event>>,
 }
 
 pub struct AllEvents {
@@ -58,7 +60,7 @@ impl AllEvents {
         sent_by(async move |out| {
             loop {
                 let reader = match positions.take() {
-                    Some(positions) => self.reader(positions, Since::Beginning),
+                    Some(positions) => self.resume(positions).await?,
                     None => self.begin(Since::Beginning, &out).await?,
                 };
                 self.follow(reader, &out).await?;
@@ -81,35 +83,70 @@ impl AllEvents {
             positions,
             sources,
             answers: vec![None; self.others.len()],
+            annotator: Annotator::default(),
         }
+    }
+
+    /// A new reader, and the first batch of each source. None for a source that does not answer.
+    async fn past(&self, since: Since) -> Option<(Reader, Vec<Option<Batch>>)> {
+        let mut reader = self.reader(Positions(vec![None; 1 + self.others.len()]), since);
+        let deadline = Instant::now() + PATIENCE;
+        let mut past = vec![Some(reader.sources[HERE].next().await??)];
+        for batches in &mut reader.sources[HERE + 1..] {
+            let batch = timeout_at(deadline, batches.next()).await;
+            past.push(batch.ok().flatten().flatten());
+        }
+        Some((reader, past))
     }
 
     /// Tells everything from `begin` to `now`. A reader that gets only a part of it begins anew.
     async fn begin(&self, since: Since, out: &Out) -> Option<Reader> {
-        let mut reader = self.reader(Positions(vec![None; 1 + self.others.len()]), since);
-        let deadline = Instant::now() + PATIENCE;
-        let mut id = Some(String::new());
-        for (source, batches) in reader.sources.iter_mut().enumerate() {
-            let batch = if source == HERE {
-                batches.next().await??
-            } else {
-                let batch = timeout_at(deadline, batches.next()).await;
-                let batch = batch.ok().flatten().flatten();
+        let (mut reader, past) = self.past(since).await?;
+        let mut contacts = Vec::new();
+        for (source, batch) in past.iter().enumerate() {
+            reader.positions.0[source] = batch.as_ref().map(|it| it.end);
+            if source != HERE {
                 reader.answers[source - 1] = Some(batch.is_some());
-                let Some(batch) = batch else {
-                    self.tell_contact(source, false, out).await?;
-                    continue;
-                };
-                batch
-            };
-            for (_, event) in batch.events {
-                send(out, id.take(), Some(event)).await?;
+                contacts.extend(self.contact(source, false).filter(|_| batch.is_none()));
             }
-            reader.positions.0[source] = Some(batch.end);
         }
+        let mut events = by_time(past);
+        events.extend(contacts);
         let at_ms = self.here.now_ms();
-        let now = LiveEvent::Now { at_ms }.into();
-        send(out, Some(reader.positions.id()), Some(now)).await?;
+        events.push(LiveEvent::Now { at_ms }.into());
+        let mut events = annotate(&mut reader.annotator, events);
+        let now = events.pop();
+        let mut id = Some(String::new());
+        for event in events {
+            send(out, id.take(), Some(event)).await?;
+        }
+        send(out, Some(reader.positions.id()), now).await?;
+        Some(reader)
+    }
+
+    /// A reader that comes back. Its annotator first reads the events that the reader already has.
+    async fn resume(&self, mut positions: Positions) -> Option<Reader> {
+        let (_, mut past) = self.past(Since::Beginning).await?;
+        for (source, (batch, position)) in past.iter_mut().zip(&mut positions.0).enumerate() {
+            match (batch, position) {
+                (Some(batch), Some(read)) if read.began_ms == batch.end.began_ms => {
+                    batch
+                        .events
+                        .retain(|(next, _)| next.is_none_or(|it| it <= read.next));
+                }
+                // A position that no process knows makes the region send all its keys again.
+                (None, Some(read)) if self.others[source - 1].region().is_some() => {
+                    *read = EventPosition::default();
+                }
+                (batch, None) => *batch = None,
+                _ => {}
+            }
+        }
+        let mut reader = self.reader(positions, Since::Beginning);
+        annotate(&mut reader.annotator, by_time(past));
+        if !self.others.is_empty() {
+            reader.annotator.repeat_statuses();
+        }
         Some(reader)
     }
 
@@ -119,6 +156,7 @@ impl AllEvents {
             mut positions,
             sources,
             mut answers,
+            mut annotator,
         } = reader;
         let sources = sources.into_iter().enumerate();
         let mut all = stream::select_all(sources.map(|(at, it)| stream::repeat(at).zip(it)));
@@ -130,32 +168,45 @@ impl AllEvents {
                     batch if batch.events.is_empty() => send(out, None, None).await?,
                     _ => {}
                 }
-            } else if answers[source - 1].replace(batch.is_some()) != Some(batch.is_some()) {
-                self.tell_contact(source, batch.is_some(), out).await?;
+            } else if answers[source - 1].replace(batch.is_some()) != Some(batch.is_some())
+                && let Some(contact) = self.contact(source, batch.is_some())
+            {
+                send(out, None, annotate(&mut annotator, vec![contact]).pop()).await?;
             }
             let Some(batch) = batch else { continue };
             for (next, event) in batch.events {
                 if let Some(next) = next {
                     positions.0[source] = Some(EventPosition { next, ..batch.end });
                 }
-                send(out, Some(positions.id()), Some(event)).await?;
+                let event = annotate(&mut annotator, vec![event]).pop();
+                send(out, Some(positions.id()), event).await?;
             }
             positions.0[source] = Some(batch.end);
         }
     }
 
-    async fn tell_contact(&self, source: usize, answers: bool, out: &Out) -> Option<()> {
-        let Some(region) = self.others[source - 1].region() else {
-            return Some(());
-        };
-        let at_ms = self.here.now_ms();
+    fn contact(&self, source: usize, answers: bool) -> Option<Event> {
         let contact = LiveEvent::Contact {
-            at_ms,
-            region,
+            at_ms: self.here.now_ms(),
+            region: self.others[source - 1].region()?,
             answers,
         };
-        send(out, None, Some(contact.into())).await
+        Some(contact.into())
     }
+}
+
+/// Merges the events of all sources by time. Those of one source keep their order.
+fn by_time(past: Vec<Option<Batch>>) -> Vec<Event> {
+    let mut all = Vec::new();
+    for batch in past.into_iter().flatten() {
+        let mut at_ms = i64::MIN;
+        for (_, event) in batch.events {
+            at_ms = event.changed_at_ms().map_or(at_ms, |it| it.max(at_ms));
+            all.push((at_ms, event));
+        }
+    }
+    all.sort_by_key(|(at_ms, _)| *at_ms);
+    all.into_iter().map(|(_, event)| event).collect()
 }
 
 /// This process comes first among sources and positions.
@@ -166,6 +217,7 @@ struct Reader {
     sources: Vec<BoxStream<'static, Option<Batch>>>,
     /// Whether each of the others answers, as far as the reader has been told.
     answers: Vec<Option<bool>>,
+    annotator: Annotator,
 }
 
 /// One for each source; none for those that have not answered yet.
@@ -191,7 +243,7 @@ impl Positions {
 
 type Out = mpsc::Sender<Message>;
 
-async fn send(out: &Out, id: Option<String>, event: Option<Event>) -> Option<()> {
+async fn send(out: &Out, id: Option<String>, event: Option<Annotated<Event>>) -> Option<()> {
     out.send(Message { id, event }).await.ok()
 }
 

@@ -98,6 +98,15 @@ impl Event {
         }
     }
 
+    /// When a key or a fault changed, if it says that.
+    pub fn changed_at_ms(&self) -> Option<i64> {
+        match self {
+            Event::Recorded(event) | Event::Earlier { event, .. } => event.at_ms(),
+            Event::Elsewhere(event) => event["at_ms"].as_i64(),
+            Event::Live(_) => None,
+        }
+    }
+
     /// The key, if it says what became of one in this process.
     pub fn key(&self) -> Option<KeyRef> {
         let (Event::Recorded(event) | Event::Earlier { event, .. }) = self else {

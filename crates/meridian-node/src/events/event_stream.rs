@@ -17,6 +17,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use futures::StreamExt as _;
 use meridian_api::is_name_of_any_site;
+use meridian_report::key::Annotated;
 
 use crate::events::all_events::{AllEvents, Message};
 use crate::events::elsewhere::Elsewhere;
@@ -47,7 +48,7 @@ impl EventStream {
 
     /// How everything is, for a request that nobody has checked or logged. Empty if somebody would
     /// have to.
-    pub async fn now_for_anybody(self, headers: &HeaderMap) -> Vec<Event> {
+    pub async fn now_for_anybody(self, headers: &HeaderMap) -> Vec<Annotated<Event>> {
         if !self.is_open || self.is_audited || is_misled(headers) {
             return Vec::new();
         }
@@ -86,7 +87,10 @@ async fn answer(State(events): State<EventStream>, uri: Uri, headers: HeaderMap)
 fn text(Message { id, event }: Message) -> String {
     let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
     match event {
-        Some(event) => format!("{id}data: {}\n\n", event.to_json()),
+        Some(event) => {
+            let json = serde_json::to_string(&event).expect("an event is JSON");
+            format!("{id}data: {json}\n\n")
+        }
         None => ":\n\n".to_owned(),
     }
 }

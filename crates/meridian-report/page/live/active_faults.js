@@ -2,7 +2,6 @@
 
 import { faultsAt } from "../cluster_state.js";
 import { button, element, folded, show, update } from "../dom.js";
-import { effectWords, placeWords } from "../effects.js";
 import { profile, PROFILES } from "../profiles.js";
 import { count } from "../words.js";
 
@@ -53,13 +52,13 @@ export function activeFaults({ api, change, changed, refuse }) {
     changed();
   }
 
-  function line({ id, fault }, canEnd) {
-    const words = `${placeWords(fault)}: ${effectWords(fault)}`;
-    const end = () => change(`End the fault of ${placeWords(fault)}`, () => ended(api, id));
+  function line({ id, words: { place, effect } }, canEnd) {
+    const words = `${place}: ${effect}`;
+    const end = () => change(`End the fault of ${place}`, () => ended(api, id));
     return element(
       "li",
       {},
-      element("span", {}, placeWords(fault), " ", element("b", {}, effectWords(fault))),
+      element("span", {}, place, " ", element("b", {}, effect)),
       element("span", { "class": "soft left", "data-id": id }),
       canEnd &&
         button("End", end, { "id": `end ${id}`, "class": "quiet", "aria-label": `End ${words}` }),

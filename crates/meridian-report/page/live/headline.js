@@ -1,9 +1,8 @@
 // The state of the cluster in one sentence.
 
 import { backToNow, bar } from "../board.js";
-import { faultsAt, keyAt, keysByChange, nameOf, silentAt } from "../cluster_state.js";
+import { faultsAt, keysByChange, nameOf, silentAt, statusAt } from "../cluster_state.js";
 import { button, element, mark, tag } from "../dom.js";
-import { isAgreed } from "../material.js";
 import { profile } from "../profiles.js";
 import { count, list, moment } from "../words.js";
 
@@ -14,14 +13,14 @@ export function headline(
   { look, shown, leaderless, isConnected = true },
   { now, help, show } = {},
 ) {
-  const { good, words, about } = verdict(known, ms, isConnected, leaderless);
+  const { good, words, about } = verdict(known, ms, isConnected, leaderless, shown);
   const faults = faultsAt(known, ms).filter((it) => !profile(it)).length;
   const isPast = (look.at ?? look.to) !== undefined;
   const time = moment(Math.round(ms));
-  const isElsewhere = about && !about.includes(shown);
+  const isElsewhere = about && about !== shown;
   const clock = { class: isConnected && !isPast ? "clock live" : "clock" };
   return bar({
-    said: [element("h1", {}, mark(good), words), isElsewhere && showButton(about[0], show)],
+    said: [element("h1", {}, mark(good), words), isElsewhere && showButton(about, show)],
     state: [
       faults > 0 && tag("bad", count(faults, "fault")),
       element("span", clock, look.at === undefined ? time.slice(0, 8) : time),
@@ -38,7 +37,7 @@ function showButton(life, show) {
   });
 }
 
-/** How many keys or regions are named. */
+/** How many regions are named. */
 const NAMED = 2;
 
 function some(names, noun) {
@@ -46,33 +45,19 @@ function some(names, noun) {
   return list([...names.slice(0, NAMED), ...more]);
 }
 
-export function verdict(known, ms, isConnected, leaderless = []) {
+/** `good` is undefined while a key waits for a normal step. */
+export function verdict(known, ms, isConnected, leaderless = [], shown = undefined) {
   if (!isConnected) return { good: false, words: "The cluster does not answer" };
   if (ms < known.fromMs) return { good: false, words: "The cluster has forgotten this moment" };
   const silent = silentAt(known, ms);
   if (silent.length) return { good: false, words: `No answer from ${list(silent)}` };
   if (leaderless.length)
     return { good: false, words: `No leader in ${some(leaderless, "region")}` };
-  const trouble = keyTrouble(known, ms);
-  return { good: !trouble, words: "The regions agree", ...trouble };
-}
-
-/** Words, and the keys that they are `about`. */
-function keyTrouble(known, ms) {
-  const keys = keysByChange(known).map((life) => ({ life, spans: keyAt(life, ms) }));
-  const open = keys.filter((it) => !isAgreed(known.regions, it.spans)).map((it) => it.life);
-  if (open.length) {
-    return { words: `The regions disagree about ${some(open.map(nameOf), "key")}`, about: open };
-  }
-  const [lacks, isUnusable] = [(it) => it?.lacks, (it) => it && it.state !== "Enabled"];
-  for (const { life, spans } of keys) {
-    const said = (words, is) => {
-      const regions = known.regions.filter((_, at) => is(spans[at]));
-      return { words: `${nameOf(life)} ${words} ${some(regions, "region")}`, about: [life] };
-    };
-    if (!spans.some((it) => it?.state === "Enabled")) continue;
-    if (spans.some(isUnusable)) return said("cannot be used in", isUnusable);
-    if (spans.some(lacks)) return said("waits for", lacks);
-  }
-  return undefined;
+  const keys = [shown, ...keysByChange(known)].filter(Boolean);
+  const withLevel = (level) => keys.find((life) => statusAt(life, ms).level === level);
+  const about = withLevel("problem") ?? withLevel("waiting");
+  if (!about) return { good: true, words: "The regions agree" };
+  const { level, sentences } = statusAt(about, ms);
+  const good = level === "problem" ? false : undefined;
+  return { good, words: `${nameOf(about)}: ${sentences[0]}`, about };
 }

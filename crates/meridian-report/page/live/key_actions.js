@@ -80,8 +80,7 @@ export function keyActions({ api, look, act, tell }) {
     if (looks === shown || next.matches(":active") || rows.matches(":active")) return;
     shown = looks;
     all.hidden = !found.length;
-    const asked = found.filter((it) => it.isNext).flatMap(possible);
-    const first = asked.filter((it) => !it.isRare).slice(0, NEXT_MAX);
+    const first = found.filter((it) => it.isNext && !it.why).slice(0, NEXT_MAX);
     const isAt = (host) => host.contains(document.activeElement);
     const wasAt = [next, rows].some(isAt);
     show(
@@ -90,26 +89,24 @@ export function keyActions({ api, look, act, tell }) {
         button(it.words, () => press(it), { id: `next ${it.words}`, class: !at && "main" }),
       ),
       found
-        .flatMap((it) => (it.isAwaited ? it.choices : []))
-        .map(
-          ({ words, why }) =>
-            why && [
-              button(words, undefined, { disabled: true }),
-              element("small", { class: "soft" }, why),
-            ],
-        ),
+        .filter((it) => it.isAwaited && it.why)
+        .map(({ words, why }) => [
+          button(words, undefined, { disabled: true }),
+          element("small", { class: "soft" }, why),
+        ]),
     );
-    show(rows, found.map(line));
+    const names = [...new Set(found.map((it) => it.row))];
+    const choices = (name) => found.filter((it) => it.row === name);
+    show(rows, names.map(choices).map(line));
     // Somebody's button is gone. The Tab key leads from here to what comes next.
     if (wasAt && ![next, rows].some(isAt)) next.focus({ preventScroll: true });
   }
 
-  const possible = ({ choices }) => choices.filter((it) => !it.why);
-
-  function line(row) {
-    const { name, why, choices } = row;
-    const reasons = new Set([why, ...choices.map((it) => it.why)].filter(Boolean));
-    const buttons = possible(row).map((it) => {
+  function line(choices) {
+    const name = choices[0].row;
+    const reasons = new Set(choices.map((it) => it.why).filter(Boolean));
+    const possible = choices.filter((it) => !it.why);
+    const buttons = possible.map((it) => {
       const attributes = {
         "id": `all ${it.words}`,
         "class": "small",

@@ -1,10 +1,8 @@
 // A part of what happened, as the text of a scenario: the keys as they were, and then each call and
 // each fault at its time.
 
-import { changes, specOf } from "../changes.js";
-import { faultsAt, keyAt } from "../cluster_state.js";
+import { faultsAt, keyAt, statusAt } from "../cluster_state.js";
 import { faultTurns } from "../happenings.js";
-import { isAgreed } from "../material.js";
 import { expecting, label, numberOf, step } from "../operations.js";
 import { profile, profileAfter } from "../profiles.js";
 import { flow, span } from "../writing.js";
@@ -100,7 +98,7 @@ function asItWas(cluster, life, ms, nameOf) {
   const home = spans.findIndex((it) => it?.snapshot.author);
   if (home < 0) return undefined;
   const { snapshot } = spans[home];
-  const aliases = snapshot.aliases ?? [];
+  const { aliases = [], spec, usage = "ENCRYPT_DECRYPT" } = snapshot;
   const used = snapshot.materials.filter((it) => !it.state.startsWith("PENDING"));
   const places = [home, ...spans.keys()].filter(
     (it, at, all) => spans[it] && all.indexOf(it) === at,
@@ -112,27 +110,32 @@ function asItWas(cluster, life, ms, nameOf) {
     replicas: places.length > 1 ? places.slice(1).map((it) => cluster.regions[it]) : undefined,
     aliases: aliases.length ? aliases : undefined,
     multi_region: life.key.includes("/mrk-") ? undefined : false,
-    ...specOf(snapshot),
+    ...(spec !== "SYMMETRIC_DEFAULT" && { spec, usage }),
     materials: snapshot.external ? used.map((it) => numberOf(life, it.id)) : undefined,
   };
   const calls = places.flatMap((place) => {
-    const now = spans[place].snapshot;
-    const materials = used.map((it) => ({ ...it, held: true }));
-    const made = {
-      ...now,
-      aliases,
-      materials,
-      state: "Enabled",
-      enabled: true,
-      handing_over_to: null,
-    };
-    const waits = place !== home;
-    return changes(made, now).map((it) => {
-      const isHeard = it.type === "ImportKeyMaterial" && waits;
-      return { region: cluster.regions[place], key: life.key, ...it, waits: isHeard };
-    });
+    const where = { region: cluster.regions[place], key: life.key };
+    return setUp(spans[place].snapshot, aliases, used).map((it) => ({ ...where, ...it }));
   });
   return { key, calls };
+}
+
+/** The calls that lead to a snapshot from a new key with these aliases and materials. */
+function setUp(snapshot, given, used) {
+  const { author, aliases = [], days_until_deletion: days, handing_over_to: to } = snapshot;
+  const held = snapshot.materials.filter((it) => it.held).map((it) => it.id);
+  const [has, wants] = snapshot.external ? [used.map((it) => it.id), held] : [[], []];
+  const without = (all, others) => all.filter((it) => !others.includes(it));
+  const imports = { type: "ImportKeyMaterial", isNew: author, waits: !author };
+  return [
+    ...without(aliases, given).map((alias) => ({ type: "CreateAlias", alias })),
+    ...without(given, aliases).map((alias) => ({ type: "DeleteAlias", alias })),
+    ...without(wants, has).map((material) => ({ ...imports, material })),
+    ...without(has, wants).map((material) => ({ type: "DeleteImportedKeyMaterial", material })),
+    snapshot.state === "Disabled" && { type: "DisableKey" },
+    days !== undefined && { type: "ScheduleKeyDeletion", days },
+    author && to && { type: "UpdatePrimaryRegion", to },
+  ].filter(Boolean);
 }
 
 /** What regions had heard when a call was made. When it is played, they may be slower. */
@@ -146,10 +149,10 @@ function heardBefore(cluster, life, { type, at_ms, region, material, isNew }) {
     return { ...known, material_state: "PENDING_ROTATION" };
   }
   const isBusy = (it) => it && (it.snapshot.rotation || /Creating|Updating/.test(it.state));
-  const isAtRest = (spans) => isAgreed(regions, spans) && !spans.some(isBusy);
+  const isAtRest = (ms) => !statusAt(life, ms).undelivered && !keyAt(life, ms).some(isBusy);
   const members = regions.filter((it, place) => before[place] || it === region);
   // Without faults, a call is answered once the other regions have heard of it.
   const isInstant = !faultsAt(cluster, at_ms).length && !after.some((it) => it?.snapshot.rotation);
-  const hadAgreed = members.length > 1 && (isInstant || [before, after].some(isAtRest));
+  const hadAgreed = members.length > 1 && (isInstant || [at_ms - 1, at_ms].some(isAtRest));
   return hadAgreed ? { in: members, converged: true } : undefined;
 }

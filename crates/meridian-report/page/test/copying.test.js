@@ -31,7 +31,7 @@ test("an import says which material it brings, and new material is the next one"
 });
 
 test("what came about by itself is copied as how to see it", () => {
-  const seen = texts(call("encrypts", { material: "bb" }), "http://localhost:1");
+  const seen = texts(call("MaterialCurrent", { material: "bb" }), "http://localhost:1");
   assert.match(seen.aws, /describe-key/);
   assert.equal(seen.meridian, "meridian key show mrk-1 --endpoint http://localhost:1");
   assert.equal(

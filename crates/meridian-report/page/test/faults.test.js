@@ -3,13 +3,13 @@ import { test } from "node:test";
 
 import { faultWords, grouped } from "../faults.js";
 
-const fault = (id, region, effect = { crash: {} }) => ({
+const fault = (id, region, effect = "crash") => ({
   id,
   kind: "region slow_disk",
   began_ms: 1000,
   ended_ms: 1500,
   struck: 1,
-  fault: { region, ...effect },
+  words: { place: region, effect },
 });
 
 test("the faults of a profile are one row, and others have one for each effect and place", () => {
@@ -19,8 +19,8 @@ test("the faults of a profile are one row, and others have one for each effect a
     names.map(([name, faults]) => [name, faults.length]),
     [
       ["aws-typical", 3],
-      ["a stopped", 2],
-      ["b stopped", 1],
+      ["a crash", 2],
+      ["b crash", 1],
     ],
   );
 });
@@ -34,8 +34,8 @@ test("many places share the row of their kind", () => {
 });
 
 test("a fault says when it was active, and whether it did anything", () => {
-  const slow = fault("07", "a", { slow_disk: { by_ms: "500" } });
-  const words = ["a disk 500 ms late", "1.000 s, for 500 ms", "It had an effect 1 time."];
+  const slow = fault("07", "a", "slow disk (by 500ms)");
+  const words = ["a slow disk (by 500ms)", "1.000 s, for 500 ms", "It had an effect 1 time."];
   assert.deepEqual(faultWords(slow, 9000), words);
   assert.equal(faultWords({ ...slow, ended_ms: null }, 9000).at(-1), "It is still there.");
 });

@@ -32,7 +32,7 @@ function snapshot(news) {
   };
 }
 
-/** A cluster with a key in two regions, which changes so: time, region, what is new. */
+/** A cluster with a key in two regions, which changes so: time, region, what is new, changes. */
 function cluster(...events) {
   const known = nothing();
   learn(known, { type: "begin", began_ms: 0, at_ms: 1, regions: [US, EU] });
@@ -41,12 +41,16 @@ function cluster(...events) {
   for (const event of events) {
     if (!Array.isArray(event)) learn(known, event);
     else {
-      const [at_ms, region, news] = event;
-      learn(known, { type: "saw", at_ms, region, key: snapshot({ author: !region, ...news }) });
+      const [at_ms, region, news, ...changes] = event;
+      const key = snapshot({ author: !region, ...news });
+      learn(known, { type: "saw", at_ms, region, key, changes });
     }
   }
   return known;
 }
+
+const DISABLED = [{ enabled: false, state: "Disabled" }, { type: "DisableKey" }];
+const ENABLED = [{}, { type: "EnableKey" }];
 
 const told = (known) => happenings(known, Infinity, ALL).map((it) => sentence(known, it));
 const cut = { link: { from: US, to: EU, both_directions: true }, cut: {} };
@@ -56,19 +60,19 @@ const began = {
   kind: "link cut",
   site: { link: [0, 1] },
   fault: cut,
+  words: { place: `${US} ↔ ${EU}`, effect: "cut" },
 };
 
 test("a rotation is told as its calls and what came of them", () => {
   const both = [material("aa", "CURRENT"), material("bb", PENDING)];
-  const ready = [both[0], material("bb", "PENDING_ROTATION")];
-  const rotated = [material("aa", "NON_CURRENT"), material("bb", "CURRENT")];
+  const change = (type) => ({ type, material: "bb" });
   const known = cluster(
-    [10, 0, { materials: both }],
+    [10, 0, { materials: both }, change("ImportKeyMaterial")],
     [11, 1, { materials: [both[0], material("bb", PENDING, false)] }],
-    [12, 1, { materials: both }],
-    [13, 0, { materials: ready }],
-    [14, 0, { materials: ready, on_demand_rotations: 1, rotation: ["bb", {}] }],
-    [15, 0, { materials: rotated, on_demand_rotations: 1 }],
+    [12, 1, { materials: both }, change("ImportKeyMaterial")],
+    [13, 0, {}, change("MaterialReady")],
+    [14, 0, {}, change("RotateKeyOnDemand")],
+    [15, 0, {}, change("MaterialCurrent")],
   );
   assert.deepEqual(told(known), [
     "us-east-1 now encrypts orders under M2",
@@ -88,21 +92,21 @@ test("a refusal leads to the change of its key, and to the faults that were ther
   const refused = { type: "refused", region: 1, operation: "Encrypt", code: "DisabledException" };
   const known = cluster(
     { ...began, at_ms: 5 },
-    [6, 1, { enabled: false, state: "Disabled" }],
+    [6, 1, ...DISABLED],
     { ...refused, at_ms: 8, message: `${ARN} is disabled.` },
     { ...refused, at_ms: 9, message: `${ARN} is disabled.` },
     { type: "fault_ended", at_ms: 2005, id: "7", struck: 1 },
   );
   assert.deepEqual(told(known), [
-    "us-east-1 – eu-west-1: healed after 2.0 s",
+    "us-east-1 ↔ eu-west-1: healed after 2.0 s",
     "Encrypt in eu-west-1 was refused at least 2 times: DisabledException: orders is disabled.",
     "eu-west-1 disabled orders",
-    "us-east-1 – eu-west-1: cut for 2.0 s",
+    "us-east-1 ↔ eu-west-1: cut for 2.0 s",
   ]);
   const [, refusal] = happenings(known, Infinity, ALL);
   assert.equal(sentence(known, causeOf(known, refusal)), "eu-west-1 disabled orders");
   const [fault] = meanwhile(known, refusal);
-  assert.equal(sentence(known, fault), "us-east-1 – eu-west-1: cut for 2.0 s");
+  assert.equal(sentence(known, fault), "us-east-1 ↔ eu-west-1: cut for 2.0 s");
 });
 
 test("a call that a fault refuses has that fault as its cause", () => {
@@ -121,9 +125,9 @@ test("a call that a fault refuses has that fault as its cause", () => {
 
 test("two moments are compared by what is different in the end", () => {
   const known = cluster(
-    [10, 1, { enabled: false, state: "Disabled" }],
-    [20, 1, {}],
-    [30, 1, { enabled: false, state: "Disabled" }],
+    [10, 1, ...DISABLED],
+    [20, 1, ...ENABLED],
+    [30, 1, ...DISABLED],
   );
   const changed = (from, to) => differences(known, from, to).map((it) => it.changed);
   assert.deepEqual(changed(5, 35), [[], ["eu-west-1 disabled orders"]]);
@@ -131,10 +135,7 @@ test("two moments are compared by what is different in the end", () => {
 });
 
 test("only what is near a moment is told, however much there is", () => {
-  const changes = Array.from({ length: 40 }, (_, at) => {
-    const enabled = at % 2 === 1;
-    return [10 + at, 0, { enabled, state: enabled ? "Enabled" : "Disabled" }];
-  });
+  const changes = Array.from({ length: 40 }, (_, at) => [10 + at, 0, ...(at % 2 ? ENABLED : DISABLED)]);
   const near = happenings(cluster(...changes), 20, { before: 2, after: 1 });
   assert.deepEqual(
     near.map((it) => it.at_ms),
@@ -168,14 +169,14 @@ test("a long run of refusals is the same from every moment, and a new one begins
 });
 
 test("a call that is refused before the change is noticed leads to it all the same", () => {
-  const disabled = [60, 1, { state: "Disabled", enabled: false }];
+  const disabled = [60, 1, ...DISABLED];
   const known = cluster(refusal(10, "DisabledException", `${ARN} is disabled.`), disabled);
   assert.equal(because(known), "eu-west-1 disabled orders");
 });
 
 test("a key that is not found leads to the replica that is on its way", () => {
   const missed = refusal(30, "NotFoundException", `Key '${ARN}' does not exist`);
-  const known = cluster([10, 0, { replicas: {} }], [20, 0, {}], missed);
+  const known = cluster([20, 0, {}, { type: "ReplicateKey", to: EU }], missed);
   assert.equal(because(known), "us-east-1 replicated orders to eu-west-1");
 });
 
@@ -186,7 +187,10 @@ test("how a key was when the events of another process began is no change", () =
 
 test("a hand-over that lies between two looks is told, the cause before its effect", () => {
   const moved = { primary: EU, replicas: { [US]: {} } };
-  const known = cluster([10, 1, { ...moved, author: true }], [10, 0, { ...moved, author: false }]);
+  const known = cluster(
+    [10, 1, { ...moved, author: true }, { type: "BecamePrimary" }],
+    [10, 0, { ...moved, author: false }, { type: "UpdatePrimaryRegion", to: EU }],
+  );
   assert.deepEqual(told(known), [
     "eu-west-1 became the primary region of orders",
     "us-east-1 began to hand orders over to eu-west-1",
@@ -194,11 +198,11 @@ test("a hand-over that lies between two looks is told, the cause before its effe
 });
 
 test("of what another node tells again, only the difference is news", () => {
-  const again = (at_ms, news) => {
-    return { type: "saw", at_ms, region: 0, key: snapshot(news), earlier: true };
+  const again = (at_ms, news, ...changes) => {
+    return { type: "saw", at_ms, region: 0, key: snapshot(news), changes, earlier: true };
   };
   const gone = { type: "gone", at_ms: 50, region: 0, key: "111122223333/mrk-2" };
-  const known = cluster(again(50, {}), gone, again(60, { state: "Disabled", enabled: false }));
+  const known = cluster(again(50, {}), gone, again(60, ...DISABLED));
   assert.deepEqual(told(known), ["us-east-1 disabled orders"]);
 });
 

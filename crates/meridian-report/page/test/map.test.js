@@ -11,7 +11,7 @@ const [US, EU, AP] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
 /** What the map says while these faults are active. */
 function sceneWith(faults, regions = [US, EU, AP]) {
   const known = nothing(regions);
-  faults.forEach(({ id, ...fault }, at) =>
+  faults.forEach(({ id, words, ...fault }, at) =>
     learn(known, {
       type: "fault_began",
       at_ms: 1,
@@ -19,6 +19,7 @@ function sceneWith(faults, regions = [US, EU, AP]) {
       kind: "",
       site: "everywhere",
       fault,
+      words: words ?? { effect: Object.keys(fault)[1] },
     }),
   );
   return scene(known, 2);
@@ -27,14 +28,14 @@ function sceneWith(faults, regions = [US, EU, AP]) {
 test("a link says what is wrong with it, and in which direction", () => {
   const { links } = sceneWith([
     { link: { from: EU, to: US, both_directions: true }, cut: {} },
-    { link: { from: US, to: AP }, delay: { by_ms: 2000 }, probability: 0.05 },
-    { link: { from: AP, to: EU }, cut: {}, period_ms: 4000 },
+    { link: { from: US, to: AP }, delay: { by_ms: 2000 }, words: { effect: "delay (by 2s), 5%" } },
+    { link: { from: AP, to: EU }, cut: {}, period_ms: 4000, words: { effect: "cut, on and off" } },
   ]);
   assert.deepEqual(
     links.map(({ words, cut }) => [words, cut]),
     [
       [["cut"], [true, true]],
-      [["2 s late (5 %) to ap-southeast-2"], [false, false]],
+      [["delay (by 2s), 5% to ap-southeast-2"], [false, false]],
       [["cut, on and off to eu-west-1"], [false, true]],
     ],
   );
@@ -51,9 +52,9 @@ test("a region says what is wrong in it, and one that is cut off has no links", 
   assert.deepEqual(
     regions.map((it) => it.words),
     [
-      ["node 2 stopped", "nodes 1 and 3 loses messages"],
-      ["cut off"],
-      ["calls refused (Throttling)"],
+      ["node 2 crash", "nodes 1 and 3 lose"],
+      ["cut"],
+      ["calls refuse"],
     ],
   );
   assert.deepEqual(
@@ -64,28 +65,16 @@ test("a region says what is wrong in it, and one that is cut off has no links", 
 
 test("a cut says how many keys wait at it", () => {
   const known = nothing([US, EU, AP]);
-  const version = (number) => ({ epoch: 1, number });
-  const saw = (region, number) => {
-    const replicas = { [EU]: {}, [AP]: {} };
-    const key = {
-      key: "k",
-      author: region === 0,
-      version: version(number),
-      replicas,
-      materials: [],
-    };
-    learn(known, { type: "saw", at_ms: 1, region, key });
-  };
-  saw(0, 2);
-  saw(1, 1);
-  saw(2, 2);
+  const statuses = { k: { level: "waiting", sentences: [], undelivered: [[EU, US]] } };
+  learn(known, { type: "saw", at_ms: 1, region: 0, key: { key: "k", materials: [] }, statuses });
+  const words = { effect: "cut" };
   const begin = (id, site, fault) =>
-    learn(known, { type: "fault_began", at_ms: 2, id, kind: "", site, fault });
+    learn(known, { type: "fault_began", at_ms: 2, id, kind: "", site, fault, words });
   begin("1", { link: [0, 1] }, { link: { from: US, to: EU, both_directions: true }, cut: {} });
   assert.deepEqual(scene(known, 3).links[0].words, ["cut", "1 key waits"]);
   begin("2", { around: 1 }, { region: EU, cut: {} });
   const { regions, links } = scene(known, 3);
-  assert.deepEqual([regions[1].words, links[0].words], [["cut off", "1 key waits"], []]);
+  assert.deepEqual([regions[1].words, links[0].words], [["cut", "1 key waits"], []]);
 });
 
 test("what is true of all of many links is said once", () => {
@@ -94,11 +83,12 @@ test("what is true of all of many links is said once", () => {
   const slow = pairs.map(([from, to]) => ({
     link: { from, to, both_directions: true },
     delay: { by_ms: 200, distribution: "LOG_NORMAL" },
+    words: { effect: "delay (by 200ms, distribution log normal)", brief: "delay (by 200ms)" },
   }));
   const cut = { link: { from: "a", to: "b", both_directions: true }, cut: {} };
   assert.equal(
     sceneWords(sceneWith([...slow, cut], regions)),
-    "every link: about 200 ms late; a – b: cut",
+    "every link: delay (by 200ms); a – b: cut",
   );
   assert.equal(sceneWords(sceneWith([], regions)), "");
 });

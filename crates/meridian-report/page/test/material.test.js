@@ -3,7 +3,8 @@ import { test } from "node:test";
 
 import { faultsAt, keyAt, learn, nothing } from "../cluster_state.js";
 import { found } from "../find.js";
-import { isAgreed, matrix, situation } from "../material.js";
+import { verdict } from "../live/headline.js";
+import { matrix } from "../material.js";
 import { scene } from "../scene.js";
 
 const PENDING = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
@@ -34,11 +35,8 @@ function cluster({ held, reported, state = PENDING }) {
   return { known, life, spans: keyAt(life, 8) };
 }
 
-test("the page says which region a rotation waits for", () => {
-  const { known, life, spans } = cluster({ held: false });
-  assert.deepEqual(situation(known.regions, life, spans), [
-    "The next rotation waits until eu-west-1 has imported M2 (bb).",
-  ]);
+test("the table says which region lacks a material", () => {
+  const { life, spans } = cluster({ held: false });
   assert.deepEqual(
     matrix(life, spans).map((row) => [row.name, ...row.cells]),
     [
@@ -48,20 +46,22 @@ test("the page says which region a rotation waits for", () => {
   );
 });
 
-test("it tells a region that lacks material from one that was not heard", () => {
-  const { known, life, spans } = cluster({ held: true });
-  assert.deepEqual(situation(known.regions, life, spans), [
-    "Every region has M2 (bb), but us-east-1 has not heard so from eu-west-1 yet.",
-  ]);
-  const ready = cluster({ held: true, reported: true, state: "PENDING_ROTATION" });
-  assert.match(situation(ready.known.regions, ready.life, ready.spans)[0], /RotateKeyOnDemand/);
-});
-
-test("a region that has no replica yet, or an older version, does not agree", () => {
-  const { known, life } = cluster({ held: true, reported: true });
-  assert.equal(isAgreed(known.regions, keyAt(life, 6)), false);
-  assert.equal(isAgreed(known.regions, keyAt(life, 8)), true);
-  assert.match(situation(known.regions, life, keyAt(life, 6)).at(-1), /has not made the replica/);
+test("the headline has the first sentence of a key at any moment, and a cross only for a problem", () => {
+  const { known } = cluster({ held: true });
+  for (const [at, level] of ["waiting", "problem", "ok"].entries()) {
+    const statuses = { [KEY]: { level, sentences: [`It is ${level}.`, "More."] } };
+    learn(known, { type: "now", at_ms: 10 + at, statuses });
+  }
+  const headlines = [9, 10, 11, 12].map((ms) => verdict(known, ms, true));
+  assert.deepEqual(
+    headlines.map(({ good, words }) => [good, words]),
+    [
+      [true, "The regions agree"],
+      [undefined, "mrk-1: It is waiting."],
+      [false, "mrk-1: It is problem."],
+      [true, "The regions agree"],
+    ],
+  );
 });
 
 test("a fault that begins again at once goes on, and one that ended is gone", () => {
@@ -95,11 +95,9 @@ test("a key whose replica has lost its material is stuck, and found by any of it
   const [current, old] = snapshot.materials;
   const materials = [{ ...current, held: false, expires: Date.UTC(2027, 0, 2, 3, 4) }, old];
   const key = { ...snapshot, state: "PendingImport", materials, aliases: ["alias/a", "alias/b"] };
-  learn(known, { type: "saw", at_ms: 9, region: 1, key });
+  const statuses = { [KEY]: { level: "problem", sentences: [] } };
+  learn(known, { type: "saw", at_ms: 9, region: 1, key, statuses });
   assert.deepEqual(found(known, "stuck alias/b", 9), [life]);
-  assert.deepEqual(situation(known.regions, life, keyAt(life, 9)), [
-    "eu-west-1 cannot use the key until it has imported M1 (aa).",
-  ]);
   assert.deepEqual(matrix(life, keyAt(life, 9))[0].notes, [[], ["expired 2027-01-02 03:04 UTC"]]);
 });
 
@@ -125,12 +123,6 @@ test("old materials share a row, but for those of which there is something to sa
       ["M5", "has", "has"],
     ],
   );
-});
-
-test("two regions that are both primary do not agree", () => {
-  const { known, spans } = cluster({ held: true, reported: true });
-  assert.equal(isAgreed(known.regions, spans), true);
-  assert.equal(isAgreed(known.regions, [spans[0], { ...spans[1], primary: true }]), false);
 });
 
 test("on the map, a region that cannot use a key has no material and no colour", () => {

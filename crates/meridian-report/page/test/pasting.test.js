@@ -50,15 +50,15 @@ async function pasteLife(way) {
     const { material } = await paste("ImportKeyMaterial", US, { isNew: true });
     await between?.();
     await isEverywhere(({ snapshot }) => snapshot.materials.some((it) => it.id === material));
-    await paste("ImportKeyMaterial", EU, { material }, between ? undefined : "can rotate");
+    await paste("ImportKeyMaterial", EU, { material }, between ? undefined : "MaterialReady");
     return material;
   }
   ({ key } = await paste("CreateKey", US, { external: true, isMultiRegion: true }));
-  const material = await importBoth(() => paste("ReplicateKey", US, { to: EU }, "joined"));
+  const material = await importBoth(() => paste("ReplicateKey", US, { to: EU }, "ReplicaCreated"));
   const second = await importBoth();
   await paste("RotateKeyOnDemand", US);
   await isEverywhere((it) => it.current === second && !it.rotating_to);
-  await paste("UpdatePrimaryRegion", US, { to: EU }, "became primary");
+  await paste("UpdatePrimaryRegion", US, { to: EU }, "BecamePrimary");
   await isEverywhere((it) => it.state === "Enabled");
   for (const type of ["CreateAlias", "DeleteAlias"]) await paste(type, EU, { alias: "alias/a" });
   for (const type of ["DisableKey", "ScheduleKeyDeletion", "CancelKeyDeletion", "EnableKey"]) {

@@ -20,7 +20,7 @@ async function press(key, words) {
     const life = known.keys.get(key);
     const spans = keyAt(life, known.toMs);
     const all = actions(known, life, [spans[0], spans[1]], perform.isMade);
-    return all.flatMap((row) => row.choices).find((it) => it.words === words && !it.why);
+    return all.find((it) => it.words === words && !it.why);
   };
   await until(find);
   await perform.run(find().calls);
@@ -47,7 +47,7 @@ test("what is done by hand with a link cut is played again as it was", async () 
   await page.administer("DELETE", "/chaos/faults/apart");
   await imported;
   await press(key, "Rotate to M2");
-  await until(() => known.changes.some((it) => it.type === "encrypts"));
+  await until(() => known.changes.some((it) => it.type === "MaterialCurrent"));
   // This one is still there when the recording ends.
   await page.administer("POST", "/chaos/faults", { region: EU, cut: {} });
   await until(() => known.faults.length === 2);

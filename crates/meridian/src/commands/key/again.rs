@@ -4,6 +4,7 @@ use prost_types::Timestamp;
 
 use super::show::first_look;
 use super::spread::Spread;
+use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
 use crate::import::{Import, ImportType, is_unknown_material};
@@ -22,12 +23,13 @@ struct Gap {
 
 /// Imports each of the materials where it is missing, and nowhere else.
 pub async fn run(
+    cluster: &Cluster,
     console: Console,
     key: &Located,
     materials: &[MaterialBytes],
     valid_to: Option<Timestamp>,
 ) -> anyhow::Result<()> {
-    let mut watch = first_look(key).await?;
+    let mut watch = first_look(cluster, key).await?;
     let regions = key.region_names();
     if watch.set().material_ids(&regions).is_empty() {
         return Err(advice(
@@ -63,7 +65,7 @@ pub async fn run(
         .hear(|set| is_whole(&regions, set), &mut watch)
         .await?;
     console.say("");
-    report::print(console, key, watch.set());
+    report::print(console, key, watch.with_faults().await);
     Ok(())
 }
 

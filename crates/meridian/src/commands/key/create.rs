@@ -78,7 +78,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: CreateArgs) -> anyho
         spread::keep(material, args.save.as_deref(), console)?;
     }
     let key = create(cluster, &args).await?;
-    let mut watch = Watch::open(&key.key_id, &key.regions);
+    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
     let import = material.as_ref().map(|material| Import {
         key_id: &key.key_id,
         material,
@@ -112,7 +112,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: CreateArgs) -> anyho
         name(&key, alias).await?;
     }
     console.say("");
-    report::print(console, &key, watch.set());
+    report::print(console, &key, watch.with_faults().await);
     Ok(())
 }
 

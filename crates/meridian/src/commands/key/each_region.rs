@@ -83,7 +83,7 @@ pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyho
     if let Command::DeleteAlias(alias) = &command {
         regions = with_alias(&key, regions, &alias_name(&alias.name)).await?;
     }
-    let (request, done) = command.request(&key).await?;
+    let (request, done) = command.request(cluster, &key).await?;
     let spread = Spread::steps(console, &key);
     // The primary comes last: replicas forget pending material that it has deleted.
     regions.sort_by_key(|it| it.name() == key.primary().name());
@@ -102,7 +102,8 @@ pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyho
         return Err(failed.into());
     }
     if console.is_json() {
-        report::print(console, &key, first_look(&key).await?.set());
+        let mut watch = first_look(cluster, &key).await?;
+        report::print(console, &key, watch.with_faults().await);
     }
     Ok(())
 }
@@ -121,7 +122,7 @@ impl Command {
     }
 
     /// What each region is asked, and what to say when it has done so.
-    async fn request(&self, key: &Located) -> anyhow::Result<(Request, String)> {
+    async fn request(&self, cluster: &Cluster, key: &Located) -> anyhow::Result<(Request, String)> {
         let key_id = Some(key.key_id.clone());
         Ok(match self {
             Self::Enable(_) => (
@@ -144,7 +145,7 @@ impl Command {
                 "cancelled the deletion".into(),
             ),
             Self::DeleteMaterial { material, .. } => {
-                let id = material_id(key, material).await?;
+                let id = material_id(cluster, key, material).await?;
                 let done = format!("deleted {}", short(&id));
                 let request = DeleteImportedKeyMaterialRequest {
                     key_id,
@@ -198,8 +199,8 @@ async fn with_alias(
     Ok(found)
 }
 
-async fn material_id(key: &Located, beginning: &str) -> anyhow::Result<String> {
-    let mut ids = first_look(key)
+async fn material_id(cluster: &Cluster, key: &Located, beginning: &str) -> anyhow::Result<String> {
+    let mut ids = first_look(cluster, key)
         .await?
         .set()
         .material_ids(&key.region_names());

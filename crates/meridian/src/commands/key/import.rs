@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
-use meridian_proto::v1::{GetClockRequest, KeySetState};
+use meridian_proto::v1::GetClockRequest;
 use prost_types::Timestamp;
 use serde_json::json;
 
@@ -16,7 +16,7 @@ use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
 use crate::import::Import;
-use crate::key_set::{CURRENT, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, short};
+use crate::key_set::{CURRENT, NON_CURRENT, short};
 use crate::material::MaterialSource;
 use crate::report;
 use crate::span;
@@ -81,7 +81,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: ImportArgs) -> anyho
     let key = args.key.locate(cluster).await?;
     let valid_to = args.expiry.moment(cluster).await?;
     if args.again {
-        return again::run(console, &key, &materials, valid_to).await;
+        return again::run(cluster, console, &key, &materials, valid_to).await;
     }
     let [material] = materials.as_slice() else {
         return Err(advice(
@@ -101,28 +101,24 @@ pub async fn run(cluster: &Cluster, console: Console, args: ImportArgs) -> anyho
         description: args.description,
     };
     spread::keep(material, args.save.as_deref(), console)?;
-    let mut watch = first_look(&key).await?;
+    let mut watch = first_look(cluster, &key).await?;
     let spread = Spread::steps(console, &key);
     let id = spread.import(&import, &regions, &mut watch).await?;
     spread.look_around(&id, &mut watch).await?;
-    if let Some(primary) = watch.set().at(key.primary().name()) {
-        console.say("");
-        let lines = next_steps(primary, &id);
-        lines.iter().for_each(|line| console.say(line));
+    let set = watch.with_faults().await;
+    console.say("");
+    let material = set.material(key.primary().name(), &id);
+    match material.map(|it| it.key_material_state.as_str()) {
+        Some(CURRENT) => console.say(format!("{} is the material that encrypts.", short(&id))),
+        Some(NON_CURRENT) => {}
+        _ => report::waits_for(&key, set)
+            .iter()
+            .for_each(|line| console.say(line)),
     }
-    let mut document = report::document(&key, watch.set());
+    let mut document = report::document(&key, set);
     document["imported_key_material_id"] = json!(id);
     console.document(&document);
     Ok(())
-}
-
-/// What comes after the import, as the primary sees it.
-fn next_steps(primary: &KeySetState, id: &str) -> Vec<String> {
-    match material(primary, id).map(|material| material.key_material_state.as_str()) {
-        Some(CURRENT) => vec![format!("{} is the material that encrypts.", short(id))],
-        Some(PENDING_ROTATION | PENDING_IMPORT_AND_ROTATION) => report::next_rotation(primary),
-        _ => Vec::new(),
-    }
 }
 
 impl ExpiryArgs {
@@ -140,36 +136,5 @@ impl ExpiryArgs {
             return Ok(Some(Timestamp::from(now + span)));
         }
         Ok(self.valid_to.map(Timestamp::from))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::key_set::tests::state;
-
-    #[test]
-    fn the_first_material_needs_no_rotation() {
-        let primary = state(&[("m1", CURRENT, true)]);
-        assert_eq!(
-            next_steps(&primary, "m1"),
-            ["m1 is the material that encrypts."]
-        );
-    }
-
-    #[test]
-    fn pending_material_tells_what_its_rotation_waits_for() {
-        let mut primary = state(&[
-            ("m1", CURRENT, true),
-            ("m2", PENDING_IMPORT_AND_ROTATION, true),
-        ]);
-        primary.next_rotation_waits_for = vec!["eu-west-1 to import m2".into()];
-        assert!(next_steps(&primary, "m2")[1].contains("eu-west-1 to import m2"));
-    }
-
-    #[test]
-    fn material_of_the_past_has_nothing_to_wait_for() {
-        let primary = state(&[("m1", "NON_CURRENT", true), ("m2", CURRENT, true)]);
-        assert!(next_steps(&primary, "m1").is_empty());
     }
 }

@@ -49,7 +49,7 @@ pub async fn replicate(
     }
     let spread = Spread::steps(console, &key);
     spread.replicate(&key.regions[before..]).await?;
-    show_once(console, &key, |it| it.key_state != "Creating").await
+    show_once(cluster, console, &key, |it| it.key_state != "Creating").await
 }
 
 pub async fn move_primary(
@@ -67,11 +67,12 @@ pub async fn move_primary(
     Spread::steps(console, &key).step(key.primary().name(), &begun);
     key.regions.sort_by_key(|it| it.name() != args.to);
     let has_moved = |it: &KeySetState| it.primary_region == args.to && it.key_state != "Updating";
-    show_once(console, &key, has_moved).await
+    show_once(cluster, console, &key, has_moved).await
 }
 
 /// Shows the key once all its regions are done. Meanwhile it says which ones are late.
 async fn show_once(
+    cluster: &Cluster,
     console: Console,
     key: &Located,
     is_done: impl Fn(&KeySetState) -> bool,
@@ -81,7 +82,7 @@ async fn show_once(
         names.retain(|name| !set.at(name).is_some_and(&is_done));
         names
     };
-    let mut watch = Watch::open(&key.key_id, &key.regions);
+    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
     let tell = |seen: WatchUpdate<'_>| {
         if let WatchUpdate::Quiet(set) = seen {
             let late = late(set).join(", ");
@@ -92,6 +93,6 @@ async fn show_once(
     };
     watch.until(|set| late(set).is_empty(), tell).await?;
     console.say("");
-    report::print(console, key, watch.set());
+    report::print(console, key, watch.with_faults().await);
     Ok(())
 }

@@ -4,14 +4,16 @@ use std::path::PathBuf;
 
 use clap::Args;
 use meridian_proto::v1::RotateKeyOnDemandRequest;
+use serde_json::json;
 
 use super::KeyRef;
 use super::import::ExpiryArgs;
 use super::show::first_look;
 use super::spread::{self, Spread};
+use crate::call_failed::CallFailed;
 use crate::client::Cluster;
 use crate::console::{Console, good};
-use crate::failure::advice;
+use crate::failure::{EndWith, advice};
 use crate::import::Import;
 use crate::key_set::{CURRENT, KeySet, NON_CURRENT, PENDING_ROTATION, short};
 use crate::locate::Located;
@@ -51,7 +53,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: RotateArgs) -> anyho
             "leave --new-material out: the rotation generates new material",
         ));
     }
-    let mut watch = first_look(&key).await?;
+    let mut watch = first_look(cluster, &key).await?;
     let spread = Spread {
         console,
         key: &key,
@@ -129,7 +131,7 @@ async fn ready(
             },
             |seen| match seen {
                 WatchUpdate::Change(_) => spread.show(&seen),
-                WatchUpdate::Quiet(set) => tell_reasons(spread.console, set, &primary[0]),
+                WatchUpdate::Quiet(set) => tell_reasons(spread.console, key, set),
             },
         )
         .await?;
@@ -157,7 +159,9 @@ async fn rotate(
     let request = RotateKeyOnDemandRequest {
         key_id: Some(key.key_id.clone()),
     };
-    key.primary().rotate_key_on_demand(request).await?;
+    if let Err(failed) = key.primary().rotate_key_on_demand(request).await {
+        return Err(explain(failed, key, watch, console).await);
+    }
     console.say(format!("{}  rotation accepted", names[0]));
     let done = |set: &KeySet| match (&target, set.settled_material(&names)) {
         (Some(target), Some(current)) => *target == current,
@@ -167,7 +171,7 @@ async fn rotate(
     watch
         .until(done, |seen| match seen {
             WatchUpdate::Change(_) => spread.show(&seen),
-            WatchUpdate::Quiet(set) => tell_reasons(console, set, &names[0]),
+            WatchUpdate::Quiet(set) => tell_reasons(console, key, set),
         })
         .await?;
     let current = watch.set().settled_material(&names).unwrap_or_default();
@@ -180,14 +184,45 @@ async fn rotate(
     Ok(())
 }
 
-/// Tells a waiting user why it takes long.
-fn tell_reasons(console: Console, set: &KeySet, primary: &str) {
-    match set.at(primary) {
-        Some(state) => {
-            let reasons = report::next_rotation(state);
-            reasons.iter().for_each(|line| console.say(line));
-            console.say("the rotation goes on by itself; you can stop waiting with Ctrl-C");
-        }
-        None => console.say(format!("{primary} does not answer; waiting until it does")),
+/// AWS's refusal blames a missing import even if the primary has only not heard of it. The hint says
+/// which it is.
+async fn explain(
+    failed: CallFailed,
+    key: &Located,
+    watch: &mut Watch,
+    console: Console,
+) -> anyhow::Error {
+    if !failed
+        .message
+        .contains("has not been imported for replicas")
+    {
+        return failed.into();
     }
+    let status = report::status(key, watch.with_faults().await);
+    let how_to_import = failed.hint().filter(|_| status.undelivered.is_empty());
+    let sentences = status.sentences.iter().map(String::as_str);
+    let hint = sentences.chain(how_to_import).collect::<Vec<_>>().join(" ");
+    if !console.is_json() {
+        return advice(failed.to_string(), hint);
+    }
+    let document = json!({"error": {
+        "text": failed.to_string(),
+        "hint": hint,
+        "operation": failed.operation,
+        "region": failed.region,
+        "code": failed.code,
+        "message": failed.message,
+        "definite": failed.definite,
+        "status": status,
+    }});
+    anstream::eprintln!("{document:#}");
+    EndWith(1).into()
+}
+
+/// Tells a waiting user why it takes long.
+fn tell_reasons(console: Console, key: &Located, set: &KeySet) {
+    report::waits_for(key, set)
+        .iter()
+        .for_each(|line| console.say(line));
+    console.say("the rotation goes on by itself; you can stop waiting with Ctrl-C");
 }

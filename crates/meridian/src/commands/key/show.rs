@@ -22,8 +22,8 @@ pub struct ShowArgs {
 
 pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow::Result<()> {
     let key = args.key.locate(cluster).await?;
-    let watch = first_look(&key).await?;
-    report::print(console, &key, watch.set());
+    let mut watch = first_look(cluster, &key).await?;
+    report::print(console, &key, watch.with_faults().await);
     Ok(())
 }
 
@@ -32,8 +32,8 @@ pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow:
 ///
 /// # Errors
 /// If a region refuses to tell.
-pub async fn first_look(key: &Located) -> anyhow::Result<Watch> {
-    let mut watch = Watch::open(&key.key_id, &key.regions);
+pub async fn first_look(cluster: &Cluster, key: &Located) -> anyhow::Result<Watch> {
+    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
     let names = key.region_names();
     let told = watch.until(
         |set| names.iter().all(|name| set.at(name).is_some()),

@@ -1,0 +1,259 @@
+//! What a key waits for and why, in sentences. This needs the key in all its regions: the primary
+//! alone cannot tell a replica that lacks material from one whose message has not arrived.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use meridian_chaos::Fault;
+use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
+use meridian_kms::{KeyState, MaterialState, RegionName};
+use meridian_proto::v1::stretch::Phase;
+use serde::Serialize;
+
+use super::fault_cause::{Message, fault_cause};
+use super::{KeyByRegion, holds, list, pending_material, primary, short};
+
+/// How a key is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Level {
+    /// The regions agree, and nothing is under way.
+    #[default]
+    Ok,
+    /// A normal step is not finished, such as an import into every region.
+    Waiting,
+    /// A fault blocks a step, or the key works in only some of its regions.
+    Problem,
+}
+
+/// What there is to say about a key. The default says that all is well.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct KeyStatus {
+    /// The level of the first sentence.
+    pub level: Level,
+    /// The most important sentence comes first.
+    pub sentences: Vec<String>,
+    /// Messages that have not arrived, each as its sender and its receiver.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub undelivered: Vec<[RegionName; 2]>,
+}
+
+/// The status of a key under the active `faults`. The `silent` regions do not answer, so they may
+/// have the key although `key` has no entry for them.
+pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fault]) -> KeyStatus {
+    let primaries = key.iter().filter(|(_, it)| it.is_primary());
+    let primaries: Vec<&RegionName> = primaries.map(|(region, _)| region).collect();
+    let only = |level: Level, sentence: String| KeyStatus {
+        level,
+        sentences: vec![sentence],
+        undelivered: Vec::new(),
+    };
+    if primaries.len() > 1 {
+        let sentence = format!("{} each claim to be the primary region.", list(&primaries));
+        return only(Level::Problem, sentence);
+    }
+    let Some((home, primary)) = primary(key) else {
+        return match key.values().next().map(|it| &it.primary) {
+            None => KeyStatus::default(),
+            Some(home) if silent.contains(home) => only(
+                Level::Problem,
+                format!("The primary {home} does not answer."),
+            ),
+            Some(_) => only(Level::Waiting, "No region is the primary.".into()),
+        };
+    };
+    let mut findings = Findings {
+        key,
+        silent,
+        faults,
+        home,
+        primary,
+        sentences: Vec::new(),
+        undelivered: Vec::new(),
+    };
+    findings.unusable_regions();
+    findings.rotation();
+    findings.late_replicas();
+    if let Some(to) = &primary.handing_over_to {
+        findings.say(
+            Level::Waiting,
+            format!("{to} is about to become the primary region."),
+        );
+    }
+    if primary.external && primary.materials.is_empty() {
+        findings.say(
+            Level::Ok,
+            "The key waits for its first key material.".into(),
+        );
+    }
+    let Findings {
+        mut sentences,
+        undelivered,
+        ..
+    } = findings;
+    sentences.sort_by_key(|(level, _)| Reverse(*level));
+    KeyStatus {
+        level: sentences.first().map_or(Level::Ok, |(level, _)| *level),
+        sentences: sentences.into_iter().map(|(_, it)| it).collect(),
+        undelivered,
+    }
+}
+
+struct Findings<'a> {
+    key: &'a KeyByRegion,
+    silent: &'a BTreeSet<RegionName>,
+    faults: &'a [Fault],
+    /// The primary's region.
+    home: &'a RegionName,
+    primary: &'a KeySnapshot,
+    sentences: Vec<(Level, String)>,
+    undelivered: Vec<[RegionName; 2]>,
+}
+
+impl Findings<'_> {
+    fn say(&mut self, level: Level, sentence: String) {
+        self.sentences.push((level, sentence));
+    }
+
+    /// Ends `start` with the reason why a message has not arrived.
+    fn not_heard(&mut self, start: String, route: (&RegionName, &RegionName), message: Message) {
+        self.undelivered.push([route.0.clone(), route.1.clone()]);
+        match fault_cause(self.faults, self.primary, route, message) {
+            Some(cause) => {
+                let level = if cause.blocks {
+                    Level::Problem
+                } else {
+                    Level::Waiting
+                };
+                self.say(level, format!("{start} because {}.", cause.text));
+            }
+            None => self.say(Level::Waiting, format!("{start} yet.")),
+        }
+    }
+
+    fn is_unknown(&self, region: &RegionName) -> bool {
+        self.silent.contains(region) && !self.key.contains_key(region)
+    }
+
+    fn unusable_regions(&mut self) {
+        let key = self.key;
+        let is_in_use = key.values().any(|it| it.state == KeyState::Enabled);
+        for (region, here) in key {
+            let is_missing = |it: &&MaterialSnapshot| it.state.is_permanent() && !it.held;
+            let missing = here.materials.iter().filter(is_missing);
+            match here.state {
+                KeyState::Enabled | KeyState::Updating => {}
+                KeyState::Creating => {
+                    self.say(
+                        Level::Waiting,
+                        format!("{region} is still creating its replica."),
+                    );
+                }
+                KeyState::PendingImport => {
+                    let ids: Vec<String> = missing.clone().map(|it| short(&it.id)).collect();
+                    let has_expired = missing.clone().any(|it| it.expires.is_some());
+                    let start = format!("{region} cannot use the key until it has imported");
+                    let start = format!("{start} key material {}", list(&ids));
+                    if has_expired {
+                        self.say(Level::Problem, format!("{start} again after its expiry."));
+                    } else if !ids.is_empty() {
+                        self.say(Level::Waiting, format!("{start}."));
+                    }
+                }
+                state if is_in_use => {
+                    let sentence =
+                        format!("{region} cannot use the key: it is {} there.", state.name());
+                    self.say(Level::Problem, sentence);
+                }
+                // Its owner has turned it off everywhere.
+                _ => {}
+            }
+        }
+    }
+
+    fn rotation(&mut self) {
+        let (key, home, primary) = (self.key, self.home, self.primary);
+        let pending = pending_material(primary);
+        let is_ready = pending.is_some_and(|it| it.state == MaterialState::PendingRotation);
+        if let Some((_, members)) = &primary.rotation {
+            self.say(Level::Waiting, "A rotation is under way.".into());
+            // A snapshot does not say which replicas have confirmed, only which have heard.
+            let has_heard = |it: &&RegionName| key.get(*it).is_some_and(|it| it.rotation.is_some());
+            for region in members.keys().filter(has_heard) {
+                let cause = fault_cause(self.faults, primary, (region, home), Message::Report);
+                if let Some(cause) = cause.filter(|it| it.blocks && region != home) {
+                    let start = format!("The primary {home} needs a confirmation from {region}");
+                    self.say(Level::Waiting, format!("{start}, and {}.", cause.text));
+                }
+            }
+        } else if is_ready {
+            let sentence = "The new key material is ready for RotateKeyOnDemand.";
+            self.say(Level::Ok, sentence.into());
+        }
+        if let Some(pending) = pending.filter(|_| !is_ready && primary.external) {
+            self.imports(pending);
+        }
+    }
+
+    /// The regions whose import of the pending material the primary does not know of.
+    fn imports(&mut self, pending: &MaterialSnapshot) {
+        let (home, primary) = (self.home, self.primary);
+        let mut lacking = Vec::new();
+        for region in std::iter::once(home).chain(primary.replicas.keys()) {
+            let is_reported = primary
+                .reported
+                .get(region)
+                .is_some_and(|it| it.contains(&pending.id));
+            if self.is_unknown(region) {
+                if !is_reported {
+                    let sentence =
+                        format!("The next rotation waits for {region}, which does not answer.");
+                    self.say(Level::Problem, sentence);
+                }
+            } else if !self
+                .key
+                .get(region)
+                .is_some_and(|it| holds(it, &pending.id))
+            {
+                lacking.push(region);
+            } else if !is_reported && region != home {
+                let start = format!(
+                    "{region} has the new key material, but the primary {home} has not heard of it"
+                );
+                self.not_heard(start, (region, home), Message::Imported(pending.id));
+            }
+        }
+        if !lacking.is_empty() {
+            let start = format!("The next rotation waits for {}", list(&lacking));
+            self.say(
+                Level::Waiting,
+                format!("{start} to import the new key material."),
+            );
+        }
+    }
+
+    /// Replicas that do not have the primary's newest version.
+    fn late_replicas(&mut self) {
+        let (home, primary) = (self.home, self.primary);
+        for region in primary.replicas.keys() {
+            let (what, phase) = match self.key.get(region) {
+                None if self.is_unknown(region) => continue,
+                None if primary.reported.contains_key(region) => {
+                    let start = format!("{region} no longer has the key, but the primary {home}");
+                    let start = format!("{start} has not heard of it");
+                    self.not_heard(start, (region, home), Message::Report);
+                    continue;
+                }
+                None => ("of its new replica", Phase::Creating),
+                Some(it) if it.version >= primary.version => continue,
+                Some(_) if primary.handing_over_to.is_some() => ("of the move", Phase::Updating),
+                Some(it) if primary.rotation.is_some() && it.rotation.is_none() => {
+                    ("of the rotation", Phase::Prepare)
+                }
+                Some(_) => ("the newest changes", Phase::Unspecified),
+            };
+            let start = format!("{region} has not heard {what} from the primary {home}");
+            self.not_heard(start, (home, region), Message::Changes(phase));
+        }
+    }
+}

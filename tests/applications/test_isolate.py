@@ -1,5 +1,6 @@
 """Each test of a suite can have a clean cluster, with the faults of the run."""
 
+import json
 import sys
 
 import pytest
@@ -53,4 +54,7 @@ assert kms("Decrypt", CiphertextBlob=blob)["Plaintext"] == "aGk="
 """
     run = result_of("--scenario", scenario, "--report", tmp_path, *program(source))
     assert (run["application"]["answered"], run["violation"]) == (6, None)
-    assert (tmp_path / "one-key-instant/report.html").exists()
+    report = json.loads((tmp_path / "one-key-instant/report.json").read_text())
+    assert report["application"]["answered"] == 6
+    # One cluster follows the other, and the leased one was reset twice.
+    assert [it["type"] for it in report["events"]].count("gone") == 3

@@ -1,10 +1,15 @@
 //! A run as one JSON document, for programs and for the page.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
 use serde::Serialize;
 use serde_json::{Value, json as document};
 
 use crate::application::Clients;
+use crate::key::{Annotated, Annotator};
 use crate::run::{PromiseStatus, Run};
 use crate::unknown::unknown;
 
@@ -17,7 +22,11 @@ pub fn json(run: &Run<'_>) -> Value {
 
 /// The member `events`. It is nearly all of a long report, so files get it one event at a time.
 pub(crate) fn events<'a>(run: &Run<'a>) -> impl Iterator<Item = impl Serialize + 'a> + 'a {
-    run.history.seen.iter().filter(|it| is_shown(it))
+    let shown = shown_events(run.history);
+    let changes: Vec<_> = shown.iter().map(|it| (it.as_ref(), false)).collect();
+    let annotations = Annotator::new(run.history.regions.clone()).annotate(&changes);
+    let pairs = shown.into_iter().zip(annotations);
+    pairs.map(|(event, annotations)| Annotated { event, annotations })
 }
 
 /// All members but `events`.
@@ -51,14 +60,30 @@ pub(crate) fn summary(run: &Run<'_>) -> Value {
     })
 }
 
-/// What became of keys, and what was wrong. Calls are there in sums.
-fn is_shown(event: &HistoryEvent) -> bool {
-    matches!(
-        event,
-        HistoryEvent::Saw { .. }
-            | HistoryEvent::Gone { .. }
-            | HistoryEvent::PutBack { .. }
+/// What became of keys, and what was wrong. Calls are there in sums, and a reset is the removal of
+/// each key.
+fn shown_events(history: &History) -> Vec<Cow<'_, HistoryEvent>> {
+    let mut shown = Vec::new();
+    let mut existing = BTreeSet::new();
+    for event in &history.seen {
+        match event {
+            HistoryEvent::Saw { region, key, .. } => {
+                existing.insert((*region, key.key));
+            }
+            HistoryEvent::Gone { region, key, .. } => {
+                existing.remove(&(*region, *key));
+            }
+            HistoryEvent::PutBack { .. }
             | HistoryEvent::FaultBegan { .. }
-            | HistoryEvent::FaultEnded { .. }
-    )
+            | HistoryEvent::FaultEnded { .. } => {}
+            &HistoryEvent::Reset { at_ms } => {
+                let gone = |(region, key)| Cow::Owned(HistoryEvent::Gone { at_ms, region, key });
+                shown.extend(std::mem::take(&mut existing).into_iter().map(gone));
+                continue;
+            }
+            _ => continue,
+        }
+        shown.push(Cow::Borrowed(event));
+    }
+    shown
 }

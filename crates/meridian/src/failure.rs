@@ -72,7 +72,7 @@ pub fn report(error: &anyhow::Error, format: OutputFormat) -> ExitCode {
 }
 
 /// The failure as a program reads it.
-fn document(error: &anyhow::Error) -> serde_json::Value {
+pub fn document(error: &anyhow::Error) -> serde_json::Value {
     let call = error
         .chain()
         .find_map(|cause| cause.downcast_ref::<CallFailed>());

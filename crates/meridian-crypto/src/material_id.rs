@@ -6,11 +6,12 @@ use std::str::FromStr;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Names one piece of material of one key; says nothing about its bytes.
+/// Names one piece of material of one key; its bytes cannot be computed from it.
 ///
 /// The same bytes in the same key have the same id in every region; other bytes
 /// or another key have another id. Written as 64 lower-case hex digits, as AWS
-/// does in `KeyMaterialId`. Made by [`Vault::material_id`](crate::Vault::material_id).
+/// does in `KeyMaterialId`. Made by [`Vault::material_id`](crate::Vault::material_id), or for the
+/// material of a seed by [`Vault::seeded_material_id`](crate::Vault::seeded_material_id).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MaterialId([u8; 32]);
 

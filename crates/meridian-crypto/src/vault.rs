@@ -90,6 +90,21 @@ impl Vault {
         self.id_of(key_id, material.identity())
     }
 
+    /// The id of material that a seed file gives. It depends on no secret of the cluster, so it is
+    /// the same in every cluster, and it confirms a right guess of the bytes.
+    pub fn seeded_material_id(key_id: &KeyId, material: &Material) -> MaterialId {
+        seeded_id_of(key_id, material.identity())
+    }
+
+    /// Both ids under which a key may have this material: [`material_id`](Self::material_id) and
+    /// [`seeded_material_id`](Self::seeded_material_id).
+    pub fn possible_material_ids(&self, key_id: &KeyId, material: &Material) -> [MaterialId; 2] {
+        [
+            self.material_id(key_id, material),
+            Self::seeded_material_id(key_id, material),
+        ]
+    }
+
     fn id_of(&self, key_id: &KeyId, identity: &[u8]) -> MaterialId {
         let key_id = key_id.to_string();
         let parts: [&[u8]; 3] = [b"kmid-v1", key_id.as_bytes(), identity];
@@ -97,14 +112,14 @@ impl Vault {
     }
 
     fn check_id(&self, key_id: &KeyId, identity: &[u8], id: &MaterialId) -> Result<(), VaultError> {
-        match self.id_of(key_id, identity) == *id {
+        match self.id_of(key_id, identity) == *id || seeded_id_of(key_id, identity) == *id {
             true => Ok(()),
             false => Err(VaultError::WrongMaterial),
         }
     }
 
     /// Seals material for rest in this region. `id` must be the material's own,
-    /// from [`material_id`](Self::material_id), or it will not open.
+    /// one of [`possible_material_ids`](Self::possible_material_ids), or it will not open.
     pub fn seal(
         &self,
         key_id: &KeyId,
@@ -286,6 +301,14 @@ impl Vault {
                 .derive("meridian link v1", &[from.as_bytes(), to.as_bytes()]),
         )
     }
+}
+
+fn seeded_id_of(key_id: &KeyId, identity: &[u8]) -> MaterialId {
+    let key_id = key_id.to_string();
+    let parts = [key_id.as_bytes(), identity];
+    // The HMAC key is public on purpose.
+    let id = KeyedHash::new(&[0; 32]).derive("meridian seeded material id v1", &parts);
+    MaterialId::from_bytes(*id)
 }
 
 fn check_value(secret: &KeyedHash, region: &str) -> [u8; 8] {

@@ -153,29 +153,49 @@ pub(crate) fn decrypt(
     if header.key_id != key.key.id {
         return Err(invalid_ciphertext().into());
     }
-    let id = header.material_id;
-    // A pending material has encrypted nothing, unless another region has switched to it already
-    // (R2), or this region had before it was put back.
-    let known = key.shared.material(&id);
-    let opens = |it: &RegisteredMaterial| {
-        it.state.is_permanent() || !is_planted(Bug::PendingDoesNotDecrypt)
+    let decrypted = match key.shared.material(&header.material_id) {
+        Some(named) if !may_decrypt(named) => None,
+        Some(named) => {
+            let hot = open(cx.vault, key, &named.id)?
+                .ok_or_else(|| KeyState::PendingImport.refusal(key.key.arn_in(region.name())))?;
+            meridian_crypto::decrypt(&hot, &blob, source.context).map(|it| (named.id, it))
+        }
+        None => decrypt_with_any_material(cx.vault, key, &blob, source.context)?,
     };
-    if !known.is_some_and(opens) {
-        return Err(invalid_ciphertext().into());
-    }
-    let Some(hot) = open(cx.vault, key, &id)? else {
-        return Err(KeyState::PendingImport
-            .refusal(key.key.arn_in(region.name()))
-            .into());
-    };
-    let plaintext =
-        meridian_crypto::decrypt(&hot, &blob, source.context).ok_or_else(invalid_ciphertext)?;
+    let (id, plaintext) = decrypted.ok_or_else(invalid_ciphertext)?;
     Ok(Decrypted {
         key: key.key,
         material: (!key.shared.origin.is_custom()).then_some(id),
         algorithm: SYMMETRIC_DEFAULT,
         plaintext,
     })
+}
+
+/// A pending material has encrypted nothing, unless another region has switched to it already
+/// (R2), or this region had before it was put back.
+fn may_decrypt(material: &RegisteredMaterial) -> bool {
+    material.state.is_permanent() || !is_planted(Bug::PendingDoesNotDecrypt)
+}
+
+/// A plaintext, and the material that decrypted it.
+type PlaintextOf = (MaterialId, Zeroizing<Vec<u8>>);
+
+/// Decrypts a ciphertext whose material ID the key does not have. Another cluster may have made it
+/// with the same key ID and the same bytes under another material ID (decision 25).
+fn decrypt_with_any_material(
+    vault: &Vault,
+    key: &Key,
+    blob: &[u8],
+    context: &BTreeMap<String, String>,
+) -> Result<Option<PlaintextOf>, KmsError> {
+    for material in key.shared.materials.iter().filter(|it| may_decrypt(it)) {
+        if let Some(hot) = open(vault, key, &material.id)?
+            && let Some(plaintext) = meridian_crypto::decrypt(&hot, blob, context)
+        {
+            return Ok(Some((material.id, plaintext)));
+        }
+    }
+    Ok(None)
 }
 
 /// Does the request name the key that its ciphertext needs?

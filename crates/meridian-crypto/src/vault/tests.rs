@@ -72,6 +72,20 @@ fn all_regions_agree_on_the_id_of_the_same_bytes_in_the_same_key() {
 }
 
 #[test]
+fn seeded_material_opens_under_its_own_seeded_id_only() {
+    let here = vault("eu-west-3");
+    let opened = |id| {
+        let sealed = here.seal(&key(), &id, &material(5), &mut SeededEntropy::new(1));
+        here.open(&key(), &id, &sealed).err()
+    };
+    let id = Vault::seeded_material_id;
+    let wrong = Some(VaultError::WrongMaterial);
+    assert_eq!(opened(id(&key(), &material(5))), None);
+    assert_eq!(opened(id(&key(), &material(6))), wrong);
+    assert_eq!(opened(id(&other_key(), &material(5))), wrong);
+}
+
+#[test]
 fn any_node_of_the_region_opens_what_one_has_sealed() {
     let (id, sealed) = sealed_in(&vault("eu-west-3"));
     let opened = vault("eu-west-3").open(&key(), &id, &sealed).unwrap();

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use meridian_crypto::{KeySpec, Material, MaterialId, Sealed};
+use meridian_crypto::{KeySpec, Material, MaterialId, Sealed, Vault};
 use meridian_proto::v1::{CreateKeyRequest, CreateKeyResponse};
 use serde::{Deserialize, Serialize};
 
@@ -80,10 +80,13 @@ pub fn plan(
     // A cluster is played by the vault; an external key manager encrypts what
     // KMS has encrypted before.
     if origin != Origin::External {
-        let material = chosen
-            .and_then(|chosen| chosen.material)
-            .unwrap_or_else(|| Material::generate_for(spec, cx.entropy));
-        let id = cx.vault.material_id(&key.id, &material);
+        let (id, material) = match chosen.and_then(|chosen| chosen.material) {
+            Some(seeded) => (Vault::seeded_material_id(&key.id, &seeded), seeded),
+            None => {
+                let material = Material::generate_for(spec, cx.entropy);
+                (cx.vault.material_id(&key.id, &material), material)
+            }
+        };
         generated = Some((id, cx.vault.seal(&key.id, &id, &material, cx.entropy)));
         public_key = material.public_key_der().map(PublicKey::from_der);
     }

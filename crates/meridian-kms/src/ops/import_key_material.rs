@@ -6,7 +6,7 @@
 //! are the same is decided by the material ID, a digest: bytes never leave
 //! their region (R6).
 
-use meridian_crypto::{ImportToken, KeySpec, Material, MaterialId, Sealed};
+use meridian_crypto::{ImportToken, KeySpec, Material, MaterialId, Sealed, Vault};
 use meridian_proto::v1::{ImportKeyMaterialRequest, ImportKeyMaterialResponse};
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +94,7 @@ pub fn plan(
         {
             newest.id
         }
-        Some(_) | None => cx.vault.material_id(&key.key.id, &material),
+        Some(_) | None => material_id(cx, key, &material, expected),
     };
     let change = Change {
         key: key.key,
@@ -108,6 +108,26 @@ pub fn plan(
     };
     effect(region, key, &change)?;
     Ok(Planned::Commit(change))
+}
+
+/// The ID under which the key has these bytes already, or else the one that they get.
+fn material_id(
+    cx: &Context<'_>,
+    key: &Key,
+    material: &Material,
+    expected: Option<MaterialId>,
+) -> MaterialId {
+    let key_id = &key.key.id;
+    let possible = cx.vault.possible_material_ids(key_id, material);
+    // A key has both only if a region lost data of an earlier release and was seeded again.
+    let registered = possible
+        .into_iter()
+        .filter(|id| key.shared.material(id).is_some())
+        .min_by_key(|id| (expected != Some(*id), key.sealed(id).is_some()));
+    registered.unwrap_or_else(|| match cx.chosen {
+        Some(_) => Vault::seeded_material_id(key_id, material),
+        None => cx.vault.material_id(key_id, material),
+    })
 }
 
 /// Stores the bytes, and registers the material if it is new.

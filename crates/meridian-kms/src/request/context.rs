@@ -21,8 +21,8 @@ pub struct Context<'a> {
     pub principals: Option<Known<'a>>,
     /// What is asked.
     pub request: &'a Request,
-    /// What an operator has chosen for the key that CreateKey makes; nothing
-    /// for a client's call.
+    /// The key of a seed that CreateKey makes, or that ImportKeyMaterial imports
+    /// the seed's material into; nothing for any other call.
     pub chosen: Option<Chosen>,
 
     /// The region's secrets.

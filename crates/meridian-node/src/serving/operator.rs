@@ -9,7 +9,8 @@ use meridian_serving::{Attempt, serve_at_leader};
 use crate::serving::client_call::{ClientCall, MakeChosen};
 use crate::serving::kms::NodeKms;
 
-/// Carries a request out at a node that leads. CreateKey makes the key that was chosen.
+/// Carries a request out at a node that leads. If a key of a seed is chosen, CreateKey makes that
+/// key, and new material gets the ID that it has in every cluster.
 ///
 /// # Errors
 /// As [`meridian_api::Kms::call`]; also that the node does not lead.

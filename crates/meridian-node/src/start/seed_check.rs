@@ -46,10 +46,10 @@ pub fn check(
 fn has_given_material(key: &SeededKey, found: &Key, vault: &Vault) -> bool {
     let given = key.materials.first().filter(|_| key.origin == "AWS_KMS");
     given.is_none_or(|given| {
-        let material = key.read(given);
-        let id = material.map(|it| vault.material_id(&key.id, &it));
-        let mut materials = found.shared.materials.iter();
-        materials.any(|it| Some(it.id) == id)
+        key.read(given).is_some_and(|material| {
+            let ids = vault.possible_material_ids(&key.id, &material);
+            ids.iter().any(|id| found.shared.material(id).is_some())
+        })
     })
 }
 

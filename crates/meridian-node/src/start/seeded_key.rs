@@ -136,11 +136,12 @@ impl Putting<'_> {
         let bytes = material.decode().context("material was checked")?;
         let key_id = self.key.id.to_string();
         let read = self.key.read(material).context("material was checked")?;
-        let id = self.node.core().vault.material_id(&self.key.id, &read);
-        let knows = |key: &Key| key.shared.materials.iter().any(|it| it.id == id);
+        let vault = &self.node.core().vault;
+        let ids = vault.possible_material_ids(&self.key.id, &read);
+        let knows = |key: &Key| key.shared.materials.iter().any(|it| ids.contains(&it.id));
         let is_primary = *self.region() == self.key.region;
         let key = self.until(|key| is_primary || knows(key)).await?;
-        if key.held.get(&id).is_some_and(|held| held.sealed.is_some()) {
+        if ids.iter().any(|id| key.sealed(id).is_some()) {
             return Ok(());
         }
         // Keys that are not symmetric have one material for life.
@@ -162,7 +163,15 @@ impl Putting<'_> {
             ..Default::default()
         };
         let request = import::import_request(request, parameters.import_token, wrapped);
-        self.call(Request::ImportKeyMaterial(request), what).await?;
+        let request = Request::ImportKeyMaterial(request);
+        let chosen = || {
+            Some(Chosen {
+                id: self.key.id,
+                material: None,
+            })
+        };
+        let imported = operator::call(self.node, self.account, request, &chosen).await;
+        imported.with_context(what)?;
         Ok(())
     }
 

@@ -1,67 +1,60 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync } from 'node:fs'
-import { createInterface } from 'node:readline'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { signed } from './signing.js'
+import { MeridianError, ProgramNotFound, runJson } from './command.js'
+import { onlyKms, override, temporaryDirectory, variablesFor } from './environment.js'
+import { acquire } from './pool.js'
+import { send } from './transport.js'
 
-const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
-const CARRIED = fileURLToPath(new URL('bin/meridian', import.meta.url))
+export { MeridianError }
+
 const CREDENTIALS = { accessKeyId: 'test', secretAccessKey: 'test' }
 
-function program() {
-  return process.env.MERIDIAN_BIN ?? (existsSync(CARRIED) ? CARRIED : 'meridian')
-}
-
-// What shows a cluster who calls, if the environment has credentials. Most clusters do not ask.
-function proof(method, url, body) {
-  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = process.env
-  if (!id || !secret) return {}
-  const credentials = { accessKeyId: id, secretAccessKey: secret, sessionToken: token }
-  return signed(credentials, { method, url, region: REGIONS[0], body })
-}
-
-export class MeridianError extends Error {
-  name = 'MeridianError'
-}
-
 export class Cluster {
-  #process
+  #lease
+  #restoreEnvironment
 
-  constructor(endpoint, regions, child) {
+  constructor(endpoint, regions) {
     this.endpoint = endpoint
     this.regions = regions
-    this.#process = child
   }
 
-  static async start({ regions = REGIONS, endpoint = process.env.MERIDIAN_ENDPOINT } = {}) {
-    if (endpoint) return new Cluster(endpoint, regions)
-    const flags = ['--ephemeral', '--attached', '--listen', '127.0.0.1:0']
-    const child = spawn(program(), ['up', ...flags, '--regions', regions.join()], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    })
-    const failed = once(child, 'error').then(([error]) => {
-      throw new MeridianError(`${error.message}: put \`meridian\` into PATH, or name it in MERIDIAN_BIN`)
-    })
-    return Promise.race([Cluster.#ready(child, regions), failed])
-  }
-
-  static async #ready(child, regions) {
-    let endpoint
-    for await (const line of createInterface({ input: child.stdout })) {
-      endpoint ??= line.match(/^export AWS_ENDPOINT_URL_KMS=(\S+)$/)?.[1]
-      if (endpoint && line.startsWith('ready:')) return new Cluster(endpoint, regions, child)
+  static async start({ seedFile, realAws = false, ...wanted } = {}) {
+    seedFile &&= seedFile instanceof URL ? fileURLToPath(seedFile) : resolve(seedFile)
+    const lease = await acquire({ ...wanted, seedFile })
+    const cluster = new Cluster(lease.endpoint, lease.regions)
+    cluster.#lease = lease
+    try {
+      cluster.#restoreEnvironment = override(await cluster.#variables(realAws))
+    } catch (error) {
+      await cluster.stop()
+      throw error
     }
-    throw new MeridianError('the cluster ended before it was ready')
+    return cluster
+  }
+
+  static forTest(options) {
+    return Cluster.start({ ...options, reuse: true })
+  }
+
+  async #variables(realAws) {
+    try {
+      const variables = this.#lease.variables ?? (await variablesFor(this.endpoint, this.regions[0]))
+      return realAws ? onlyKms(variables) : variables
+    } catch (error) {
+      // A cluster that runs elsewhere needs no program here.
+      if (!(error instanceof ProgramNotFound)) throw error
+      if (!realAws) process.emitWarning(`your real AWS credentials stay in effect: ${error.message}`)
+      return { AWS_ENDPOINT_URL_KMS: this.endpoint, MERIDIAN_ENDPOINT: this.endpoint }
+    }
   }
 
   async stop() {
-    const child = this.#process
-    this.#process = undefined
-    if (!child || child.exitCode !== null) return
-    const ended = once(child, 'exit')
-    child.kill()
-    await ended
+    const release = this.#lease?.release
+    this.#restoreEnvironment?.()
+    this.#restoreEnvironment = undefined
+    this.#lease = { ...this.#lease, release: undefined }
+    await release?.()
   }
 
   [Symbol.asyncDispose]() {
@@ -70,6 +63,48 @@ export class Cluster {
 
   config(region = this.regions[0]) {
     return { region, endpoint: this.endpoint, credentials: CREDENTIALS }
+  }
+
+  async reset() {
+    if (this.#lease?.neverReset) {
+      throw new MeridianError(
+        'the cluster that MERIDIAN_ENDPOINT names is never reset by a test: unset the variable, or run `meridian reset`',
+      )
+    }
+    await this.request('POST', '/reset')
+  }
+
+  async now(region = this.regions[0]) {
+    const clock = (await this.request('GET', '/clock')).regions.find((it) => it.region === region)
+    if (!clock) throw new MeridianError(`the cluster has no region ${region}`)
+    return new Date(clock.now)
+  }
+
+  async advanceClock(ms, region) {
+    if (!(ms >= 0 && ms % 1000 === 0)) {
+      throw new MeridianError(`the clock moves forward by whole seconds, not by ${ms} ms`)
+    }
+    await this.request('POST', '/clock/advance', { seconds: ms / 1000, region })
+  }
+
+  async createImportedKey({ regions = this.regions, alias, material } = {}) {
+    const [primary, ...replicas] = regions
+    const flags = [`--endpoint=${this.endpoint}`, '--output=json', `--region=${primary}`]
+    flags.push('--origin=external', '--multi-region', ...replicas.map((it) => `--replicate-to=${it}`))
+    if (alias) flags.push(`--alias=${alias}`)
+    // Node.js gives a child a socket as its standard input, which cannot be opened as /dev/stdin.
+    const file = material && join(temporaryDirectory(), 'material')
+    try {
+      if (file) writeFileSync(file, material, { mode: 0o600 })
+      return (await runJson(['key', 'create', ...flags, `--material=${file ?? 'random'}`])).key_id
+    } finally {
+      if (file) rmSync(file, { force: true })
+    }
+  }
+
+  async waitUntilRegionsAgree(timeoutMs = 30_000) {
+    const { converged, reason } = await this.request('GET', `/convergence?timeout_ms=${Math.round(timeoutMs)}`)
+    if (!converged) throw new MeridianError(`the regions do not agree after ${timeoutMs} ms: ${reason}`)
   }
 
   async fault(fault) {
@@ -115,11 +150,7 @@ export class Cluster {
     return this.request('DELETE', '/chaos/faults')
   }
 
-  async request(method, path, document, accept = [200]) {
-    const [url, body] = [this.endpoint + path, JSON.stringify(document)]
-    const answer = await fetch(url, { method, body, headers: await proof(method, url, body) })
-    const said = await answer.json()
-    if (!accept.includes(answer.status)) throw new MeridianError(said.error)
-    return said
+  request(method, path, document, accept) {
+    return send(method, this.endpoint + path, document, accept)
   }
 }

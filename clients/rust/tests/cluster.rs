@@ -1,6 +1,27 @@
 //! The crate against a real cluster: MERIDIAN_BIN names the program.
 
+use std::process::Command;
+use std::time::Duration;
+
 use meridian_testing::{Cluster, Error};
+use serde_json::Value;
+
+const US: &str = "us-east-1";
+const EU: &str = "eu-west-1";
+const DAY: Duration = Duration::from_secs(86_400);
+
+/// Runs a `meridian` command as an application, which finds the cluster in its environment.
+fn application(meridian: &Cluster, arguments: &str) -> Option<Value> {
+    let program = std::env::var_os("MERIDIAN_BIN").unwrap_or_else(|| "meridian".into());
+    let mut command = Command::new(program);
+    command.args(arguments.split(' ')).arg("--output=json");
+    let environment = meridian.environment().expect("`meridian env` works");
+    assert_eq!(environment.set["MERIDIAN_ENDPOINT"], meridian.endpoint());
+    assert_eq!(environment.set["AWS_ENDPOINT_URL_KMS"], meridian.endpoint());
+    let output = environment.apply(&mut command).output().expect("it runs");
+    let document = || serde_json::from_slice(&output.stdout).expect("it prints JSON");
+    output.status.success().then(document)
+}
 
 #[test]
 fn a_fault_ends_with_its_scope() {
@@ -19,4 +40,51 @@ fn a_fault_ends_with_its_scope() {
     assert_eq!(faults(), 0);
     let refused = meridian.crash("mars-1");
     assert!(matches!(refused, Err(Error::Refused(why)) if why.contains("mars-1")));
+}
+
+#[test]
+fn for_test_resets_and_reuses_a_process() {
+    let endpoints = [(); 2].map(|()| {
+        let meridian = Cluster::for_test().unwrap();
+        application(&meridian, "key create --alias orders").unwrap();
+        meridian.endpoint().to_owned()
+    });
+    assert_eq!(endpoints[0], endpoints[1]);
+}
+
+#[test]
+fn a_reset_returns_to_the_seed_and_to_the_real_time() {
+    let seed = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/seed.yaml");
+    let builder = Cluster::builder().regions(&[US, EU]).seed_file(seed);
+    let meridian = builder.start().unwrap();
+    let before = meridian.now(US).unwrap() - Duration::from_secs(60);
+    let days = |region| {
+        let since = meridian.now(region).unwrap().duration_since(before);
+        since.unwrap().as_secs() / DAY.as_secs()
+    };
+    meridian.advance_clock(2 * DAY, None).unwrap();
+    meridian.advance_clock(DAY, Some(EU)).unwrap();
+    assert_eq!([US, EU].map(days), [2, 3]);
+    application(&meridian, "key create --alias orders").unwrap();
+    meridian.reset().unwrap();
+    assert_eq!([US, EU].map(days), [0, 0]);
+    assert!(application(&meridian, "key show seeded").is_some());
+    assert!(application(&meridian, "key show orders").is_none());
+}
+
+#[test]
+fn the_regions_agree_on_a_key_with_imported_material_unless_they_are_cut_off() {
+    let meridian = Cluster::with_regions(&[US, EU]).unwrap();
+    let key = meridian.create_imported_key(&[EU, US], Some("pay"), Some(&[7; 32]));
+    let shown = application(&meridian, "key show pay").unwrap();
+    assert_eq!(shown["key_id"], key.unwrap());
+    assert_eq!(shown["primary_region"], EU);
+    assert_eq!(shown["origin"], "EXTERNAL");
+    let cut = meridian.cut(US, EU).unwrap();
+    application(&meridian, "key import pay --random --region eu-west-1").unwrap();
+    let waited = meridian.wait_until_regions_agree(Duration::from_millis(100));
+    assert!(matches!(waited, Err(Error::Refused(why)) if why.contains(US)));
+    drop(cut);
+    let timeout = Duration::from_secs(30);
+    meridian.wait_until_regions_agree(timeout).unwrap();
 }

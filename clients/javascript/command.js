@@ -1,0 +1,102 @@
+// Runs the `meridian` program.
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+
+const BUNDLED = fileURLToPath(new URL('bin/meridian', import.meta.url))
+
+export class MeridianError extends Error {
+  name = 'MeridianError'
+}
+
+export class ProgramNotFound extends MeridianError {
+  /** @param {Error} cause */
+  constructor(cause) {
+    super(`${cause.message}: put \`meridian\` into PATH, or name it in MERIDIAN_BIN`)
+  }
+}
+
+function program() {
+  return process.env.MERIDIAN_BIN ?? (existsSync(BUNDLED) ? BUNDLED : 'meridian')
+}
+
+/**
+ * Runs a command that prints one JSON document, and returns that.
+ * @param {string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Promise<any>}
+ */
+export async function runJson(args, env = process.env) {
+  const printed = await new Promise((resolve, reject) => {
+    execFile(program(), args, { env }, (error, stdout, stderr) => {
+      if (!error) resolve(stdout)
+      else if (error.code === 'ENOENT') reject(new ProgramNotFound(error))
+      else reject(new MeridianError(errorText(stderr) || error.message))
+    })
+  })
+  return JSON.parse(printed)
+}
+
+/** @param {string} stderr */
+function errorText(stderr) {
+  try {
+    const { text, hint } = JSON.parse(stderr).error
+    return hint ? `${text}; ${hint}` : text
+  } catch {
+    return stderr.trim()
+  }
+}
+
+/** An ephemeral `meridian up`. It also exits when this process does. */
+export class ClusterProcess {
+  #child
+
+  /**
+   * @param {import('node:child_process').ChildProcess} child
+   * @param {{ endpoint: string, regions: { name: string }[] }} ready
+   */
+  constructor(child, ready) {
+    this.#child = child
+    this.endpoint = ready.endpoint
+    this.regions = ready.regions.map((region) => region.name)
+  }
+
+  /** @param {{ regions?: readonly string[], seedFile?: string }} options */
+  static async start({ regions, seedFile }) {
+    const flags = ['--ephemeral', '--attached', '--listen=127.0.0.1:0', '--output=json']
+    if (regions) flags.push(`--regions=${regions.join()}`)
+    if (seedFile) flags.push(`--seed-file=${seedFile}`)
+    const child = spawn(program(), ['up', ...flags], { stdio: ['pipe', 'pipe', 'inherit'] })
+    await once(child, 'spawn').catch((error) => {
+      throw new ProgramNotFound(error)
+    })
+    for await (const line of createInterface({ input: child.stdout })) {
+      return new ClusterProcess(child, JSON.parse(line))
+    }
+    throw new MeridianError('the cluster ended before it was ready; see its standard error')
+  }
+
+  get isRunning() {
+    return this.#child.exitCode === null && this.#child.signalCode === null
+  }
+
+  /**
+   * Whether Node.js waits for it before exiting.
+   * @param {boolean} waits
+   */
+  keepAlive(waits) {
+    const pipes = /** @type {import('node:net').Socket[]} */ ([this.#child.stdin, this.#child.stdout])
+    for (const handle of [this.#child, ...pipes]) handle[waits ? 'ref' : 'unref']()
+  }
+
+  async stop() {
+    if (!this.isRunning) return
+    this.keepAlive(true)
+    const exited = once(this.#child, 'exit')
+    this.#child.kill()
+    await exited
+  }
+}

@@ -1,0 +1,117 @@
+// Points the application's own AWS clients at a cluster, and restores the environment later.
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { runJson } from './command.js'
+
+/** @typedef {Record<string, string | undefined>} Variables `undefined` means unset. */
+
+const FOR_KMS =
+  /^(AWS_ENDPOINT_URL_KMS|AWS_IGNORE_CONFIGURED_ENDPOINT_URLS|AWS_USE_\w+_ENDPOINT|MERIDIAN_\w+|NO_PROXY)$/i
+
+/**
+ * Oldest first. They may end in any order.
+ * @type {{ values: Variables, previous: Variables }[]}
+ */
+const overrides = []
+
+/** @type {string | undefined} */
+let directory
+
+/**
+ * @param {Variables} target
+ * @param {string} name
+ * @param {string | undefined} value
+ */
+function assign(target, name, value) {
+  if (value === undefined) delete target[name]
+  else target[name] = value
+}
+
+/** The environment without what this package has changed in it. */
+export function userEnvironment() {
+  const environment = { ...process.env }
+  for (const { values, previous } of overrides.toReversed()) {
+    for (const [name, value] of Object.entries(values)) {
+      if (environment[name] === value) assign(environment, name, previous[name])
+    }
+  }
+  return environment
+}
+
+/** The credentials of the environment, unless this package has put them there. */
+export function userCredentials() {
+  const user = userEnvironment()
+  const source = user.AWS_ACCESS_KEY_ID === process.env.AWS_ACCESS_KEY_ID ? process.env : user
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = source
+  if (!accessKeyId || !secretAccessKey) return undefined
+  return { accessKeyId, secretAccessKey, sessionToken: source.AWS_SESSION_TOKEN }
+}
+
+/**
+ * Reads what `meridian env` prints.
+ * @param {{ set: Record<string, string>, unset: string[] }} document
+ * @returns {Variables}
+ */
+export function variablesOf({ set, unset }) {
+  return { ...Object.fromEntries(unset.map((name) => [name, undefined])), ...set }
+}
+
+/**
+ * Those that take KMS calls to the cluster, without those that replace the user's account.
+ * @param {Variables} variables
+ */
+export function onlyKms(variables) {
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => FOR_KMS.test(name)))
+}
+
+/** A new private directory, which is removed when this process exits. */
+export function temporaryDirectory() {
+  if (!directory) {
+    const created = (directory = mkdtempSync(join(tmpdir(), 'meridian-')))
+    process.once('exit', () => rmSync(created, { recursive: true, force: true }))
+  }
+  return mkdtempSync(join(directory, 'files-'))
+}
+
+/** @type {Map<string, Variables>} */
+const cached = new Map()
+
+/**
+ * Runs `meridian env`: once for a cluster, and again if the user's AWS settings have changed.
+ * @param {string} endpoint
+ * @param {string} region
+ */
+export async function variablesFor(endpoint, region) {
+  const user = userEnvironment()
+  const inputs = Object.entries(user).filter(([name]) => /^(AWS_|HOME$|NO_PROXY$)/i.test(name))
+  const key = JSON.stringify([endpoint, region, inputs.sort()])
+  let variables = cached.get(key)
+  if (!variables) {
+    const flags = [`--endpoint=${endpoint}`, `--region=${region}`, `--directory=${temporaryDirectory()}`]
+    variables = variablesOf(await runJson(['env', ...flags], user))
+    cached.set(key, variables)
+  }
+  return variables
+}
+
+/**
+ * Sets variables, and returns the function that restores them.
+ * @param {Variables} values
+ */
+export function override(values) {
+  const previous = Object.fromEntries(Object.keys(values).map((name) => [name, process.env[name]]))
+  const entry = { values, previous }
+  overrides.push(entry)
+  for (const [name, value] of Object.entries(values)) assign(process.env, name, value)
+  return () => {
+    const at = overrides.indexOf(entry)
+    overrides.splice(at, 1)
+    for (const [name, value] of Object.entries(previous)) {
+      const heir = overrides.slice(at).find((later) => name in later.values)
+      if (heir) heir.previous[name] = value
+      else assign(process.env, name, value)
+    }
+  }
+}

@@ -1,0 +1,87 @@
+"""Runs the `meridian` program."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+STOP_S = 10.0
+
+
+class MeridianError(Exception):
+    """The cluster does not start, or refuses a request."""
+
+
+class ProgramNotFound(MeridianError):
+    """There is no `meridian` program."""
+
+
+def program() -> str:
+    """MERIDIAN_BIN, the program that came with this package, or the one in PATH."""
+    carried = Path(__file__).parent / "bin" / "meridian"
+    found = os.environ.get("MERIDIAN_BIN") or (str(carried) if carried.is_file() else None)
+    found = found or shutil.which("meridian")
+    if not found:
+        raise ProgramNotFound("no `meridian` program: put it into PATH, or name it in MERIDIAN_BIN")
+    return found
+
+
+def run_json(
+    arguments: Sequence[str], environment: Mapping[str, str] | None = None, stdin: bytes = b""
+) -> Any:
+    """Runs a command that prints one JSON document, and returns that."""
+    finished = subprocess.run(
+        [program(), *arguments], env=environment, input=stdin, capture_output=True
+    )
+    if finished.returncode != 0:
+        raise MeridianError(_error_text(finished.stderr.decode(errors="replace")))
+    return json.loads(finished.stdout)
+
+
+def _error_text(stderr: str) -> str:
+    try:
+        error = json.loads(stderr)["error"]
+    except ValueError:
+        return stderr.strip()
+    return "; ".join(filter(None, [error["text"], error["hint"]]))
+
+
+class ClusterProcess:
+    """An ephemeral `meridian up`. It also exits when this process does."""
+
+    def __init__(self, regions: Sequence[str] | None, seed_file: Path | None) -> None:
+        flags = ["--ephemeral", "--attached", "--listen=127.0.0.1:0", "--output=json"]
+        if regions:
+            flags.append(f"--regions={','.join(regions)}")
+        if seed_file:
+            flags.append(f"--seed-file={seed_file}")
+        self._process = subprocess.Popen(
+            [program(), "up", *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        )
+        assert self._process.stdout is not None
+        line = self._process.stdout.readline()
+        if not line:
+            self._process.communicate()
+            code = self._process.returncode
+            raise MeridianError(f"the cluster ended with exit code {code}; see its standard error")
+        ready = json.loads(line)
+        self.endpoint: str = ready["endpoint"]
+        self.regions: list[str] = [region["name"] for region in ready["regions"]]
+
+    def is_running(self) -> bool:
+        return self._process.poll() is None
+
+    def stop(self) -> None:
+        # Standard input stays open until it has exited: a second request to stop would interrupt
+        # the first.
+        self._process.terminate()
+        try:
+            self._process.wait(STOP_S)
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+        self._process.communicate()

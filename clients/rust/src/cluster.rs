@@ -1,0 +1,193 @@
+//! A cluster for tests: its clock, keys with imported material, and waiting for its regions.
+
+use std::sync::OnceLock;
+use std::time::{Duration, SystemTime};
+
+use serde_json::{Value, json};
+
+use crate::process::{meridian, run_json};
+use crate::source::Source;
+use crate::transport::{elements, send, text};
+use crate::{Builder, Environment, Error};
+
+/// Several regions that speak the AWS KMS API, until this is dropped.
+#[derive(Debug)]
+pub struct Cluster {
+    endpoint: String,
+    regions: Vec<String>,
+    source: Source,
+    environment: OnceLock<Environment>,
+}
+
+impl Cluster {
+    /// Starts one. Under `meridian test` and `meridian hunt` it is a clean cluster of that run.
+    /// Otherwise `MERIDIAN_ENDPOINT` can name one that is already running.
+    ///
+    /// # Errors
+    /// There is no `meridian` program, or it exits at once.
+    pub fn start() -> Result<Cluster, Error> {
+        Cluster::builder().start()
+    }
+
+    /// As [`Cluster::start`], but dropping it keeps the process, and the next call resets that
+    /// instead of starting one.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub fn for_test() -> Result<Cluster, Error> {
+        Cluster::builder().for_test()
+    }
+
+    /// Starts one with these regions.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub fn with_regions(regions: &[&str]) -> Result<Cluster, Error> {
+        Cluster::builder().regions(regions).start()
+    }
+
+    /// For a cluster with a seed file or other regions.
+    pub fn builder() -> Builder {
+        Builder::default()
+    }
+
+    pub(crate) fn new(
+        endpoint: String,
+        regions: Vec<String>,
+        source: Source,
+        environment: Option<Environment>,
+    ) -> Cluster {
+        Cluster {
+            endpoint,
+            regions,
+            source,
+            environment: environment.map(OnceLock::from).unwrap_or_default(),
+        }
+    }
+
+    /// Where all its regions are reached.
+    pub fn endpoint(&self) -> &str {
+        &self.endpoint
+    }
+
+    /// The regions that it started with.
+    pub fn regions(&self) -> &[String] {
+        &self.regions
+    }
+
+    /// The variables that point an application at this cluster. They are not set in this process,
+    /// whose tests run in parallel threads.
+    ///
+    /// # Errors
+    /// There is no `meridian` program, or the user's AWS files cannot be read.
+    pub fn environment(&self) -> Result<&Environment, Error> {
+        if let Some(environment) = self.environment.get() {
+            return Ok(environment);
+        }
+        let computed = Environment::compute(&self.endpoint, &self.regions[0])?;
+        Ok(self.environment.get_or_init(|| computed))
+    }
+
+    /// Returns it to its seed: keys, principals, faults and clock.
+    ///
+    /// # Errors
+    /// It is the cluster that `MERIDIAN_ENDPOINT` names, or it refuses.
+    pub fn reset(&self) -> Result<(), Error> {
+        if matches!(self.source, Source::Named) {
+            return Err(Error::Refused(
+                "the cluster that MERIDIAN_ENDPOINT names is never reset by a test: unset the \
+                 variable, or run `meridian reset`"
+                    .to_owned(),
+            ));
+        }
+        self.request("POST", "/reset", None).map(drop)
+    }
+
+    /// The time in a region.
+    ///
+    /// # Errors
+    /// There is no such region.
+    pub fn now(&self, region: &str) -> Result<SystemTime, Error> {
+        let clocks = self.request("GET", "/clock", None)?;
+        let clock = elements(&clocks["regions"]).find(|it| it["region"] == region);
+        let clock =
+            clock.ok_or_else(|| Error::Refused(format!("the cluster has no region {region}")))?;
+        humantime::parse_rfc3339(&text(&clock["now"]))
+            .map_err(|error| Error::Refused(format!("the time of {region}: {error}")))
+    }
+
+    /// Moves the time forward, in one region or with `None` in all.
+    ///
+    /// # Errors
+    /// There is no such region, or the duration has a fraction of a second.
+    pub fn advance_clock(&self, by: Duration, region: Option<&str>) -> Result<(), Error> {
+        if by.subsec_nanos() != 0 {
+            let why = format!("the clock moves forward by whole seconds, not by {by:?}");
+            return Err(Error::Refused(why));
+        }
+        let mut body = json!({"seconds": by.as_secs()});
+        if let Some(region) = region {
+            body["region"] = json!(region);
+        }
+        self.request("POST", "/clock/advance", Some(&body))
+            .map(drop)
+    }
+
+    /// Creates a multi-Region key, imports the material (or random bytes) in each of these regions,
+    /// and returns its ID once it is enabled in all. The first region is the primary.
+    ///
+    /// # Errors
+    /// There is no such region, or a region refuses a call.
+    pub fn create_imported_key(
+        &self,
+        regions: &[&str],
+        alias: Option<&str>,
+        material: Option<&[u8; 32]>,
+    ) -> Result<String, Error> {
+        let Some((primary, replicas)) = regions.split_first() else {
+            return Err(Error::Refused("a key needs a region".to_owned()));
+        };
+        let mut command = meridian(&["key", "create", "--output=json", "--origin=external"]);
+        command.args(["--multi-region", "--region", primary]);
+        command.args(["--endpoint", &self.endpoint]);
+        command.args(replicas.iter().map(|it| format!("--replicate-to={it}")));
+        command.args(alias.map(|it| format!("--alias={it}")));
+        let (file, stdin): (_, &[u8]) = match material {
+            Some(bytes) => ("/dev/stdin", bytes),
+            None => ("random", &[]),
+        };
+        let key = run_json(command.args(["--material", file]), stdin)?;
+        Ok(text(&key["key_id"]))
+    }
+
+    /// Waits until every region has every change.
+    ///
+    /// # Errors
+    /// The regions do not agree after the timeout; the error says why.
+    pub fn wait_until_regions_agree(&self, timeout: Duration) -> Result<(), Error> {
+        let path = format!("/convergence?timeout_ms={}", timeout.as_millis());
+        let answer = self.request("GET", &path, None)?;
+        match answer["converged"].as_bool() {
+            Some(true) => Ok(()),
+            Some(false) | None => Err(Error::Refused(format!(
+                "the regions do not agree after {timeout:?}: {}",
+                text(&answer["reason"])
+            ))),
+        }
+    }
+
+    pub(crate) fn request(
+        &self,
+        method: &str,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Value, Error> {
+        send(method, &format!("{}{path}", self.endpoint), body)
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        std::mem::replace(&mut self.source, Source::Named).release();
+    }
+}

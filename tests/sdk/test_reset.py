@@ -321,6 +321,14 @@ def test_each_route_needs_its_right_and_is_audited(tmp_path):
     assert allowed == ["Reset", "SaveSnapshot", "AdvanceClock", "Reset"]
 
 
+def test_a_reset_refills_the_request_quotas(tmp_path):
+    with started(Cluster(tmp_path, (US,), 1, flags=("--throttle=0.0001",))) as cluster:
+        for _ in range(2):
+            codes = [error_code(cluster.kms(US).create_key) for _ in range(2)]
+            assert codes == [None, "ThrottlingException"]
+            reset(cluster)
+
+
 def test_the_clock_is_read_and_moved_over_http(seeded):
     def times(answer: dict) -> dict[str, float]:
         regions = answer["regions"]

@@ -50,6 +50,12 @@ impl Throttle {
         }
     }
 
+    /// Makes every quota full again.
+    pub fn clear(&self) {
+        let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
+        buckets.all.clear();
+    }
+
     /// Counts a request.
     ///
     /// # Errors

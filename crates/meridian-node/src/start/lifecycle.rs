@@ -209,6 +209,9 @@ impl Lifecycle {
         process.generation.advance(&process.directory);
         faults.reset_counts();
         process.metrics.reset_requests();
+        if let Some(throttle) = &process.access.throttle {
+            throttle.clear();
+        }
         if let Some(audit) = &process.audit {
             audit.reset();
         }

@@ -39,7 +39,7 @@ pub struct Plan {
 #[derive(Clone)]
 pub enum Target {
     /// The runner starts a cluster in memory, records its history and judges it.
-    New(ClusterOptions),
+    New(Box<ClusterOptions>),
     /// A cluster that is already running. Only the steps are checked.
     Running(Box<Connection>),
 }

@@ -4,7 +4,7 @@
 use crate::repository::{expect_none, read};
 
 /// The format, the file with its test, and the test.
-const PROOFS: [(&str, &str, &str); 19] = [
+const PROOFS: [(&str, &str, &str); 20] = [
     (
         "log entry",
         "crates/meridian-kms/tests/formats.rs",
@@ -100,10 +100,15 @@ const PROOFS: [(&str, &str, &str); 19] = [
         "crates/meridian-node/src/start/ownership.rs",
         "a_directory_stays_with_its_region_and_its_keys",
     ),
+    (
+        "cluster snapshot",
+        "crates/meridian-node/tests/snapshot_file.rs",
+        "cluster_snapshots_are_read_and_written_as_ever",
+    ),
 ];
 
 /// Files of golden bytes that the tests above read.
-const GOLDEN: [&str; 21] = [
+const GOLDEN: [&str; 22] = [
     "crates/meridian-crypto/tests/golden/grant_token_v1.hex",
     "crates/meridian-crypto/tests/golden/import_token_v1.hex",
     "crates/meridian-judge/tests/golden/history_v1.jsonl",
@@ -119,6 +124,7 @@ const GOLDEN: [&str; 21] = [
     "crates/meridian-kms/tests/golden/snapshot_v1_sa-east-1.txt",
     "crates/meridian-kms/tests/golden/snapshot_v1_us-east-1.txt",
     "crates/meridian-kms/tests/golden/snapshot_v1_us-gov-west-1.txt",
+    "crates/meridian-node/tests/golden/cluster_snapshot_v1.hex",
     "crates/meridian-node/tests/golden/part_v1.jsonl",
     "crates/meridian-scenario/tests/golden/drawn_v1.txt",
     "crates/meridian-scenario/tests/golden/drawn_v1.yaml",

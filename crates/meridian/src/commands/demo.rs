@@ -2,7 +2,7 @@
 //! everything that it says.
 
 use clap::{Args, Subcommand};
-use meridian_harness::{ClusterOptions, Connection, Control, Interrupt, Plan, Status, Target};
+use meridian_harness::{Connection, Control, Interrupt, Plan, Status, Target};
 use meridian_proto::v1::ListFaultsRequest;
 use meridian_scenario::Scenario;
 
@@ -54,7 +54,7 @@ pub async fn run(args: DemoArgs) -> anyhow::Result<()> {
             (rotation_in(&names)?, target, place)
         }
         None => {
-            let target = Target::New(ClusterOptions::default());
+            let target = Target::New(Box::default());
             let place = "a cluster started for this, in memory".to_owned();
             (rotation_in(&DEFAULT_REGIONS)?, target, place)
         }

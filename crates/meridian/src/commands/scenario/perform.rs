@@ -181,12 +181,12 @@ async fn live(
         scenario.drawn.is_none(),
         "a scenario that `simulate --shrink` has written runs only in virtual time: add --simulate"
     );
-    let target = Target::New(ClusterOptions {
+    let target = Target::New(Box::new(ClusterOptions {
         seed_file: args.seed_file.clone(),
         listen: args.listen,
         history: args.history.clone(),
         ..ClusterOptions::default()
-    });
+    }));
     let mut plan = Plan::new(scenario.clone(), target);
     plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);
     plan.app.real_aws = args.real_aws;

@@ -62,7 +62,7 @@ enum Isolation {
 impl ClusterArgs {
     pub fn target(&self) -> Target {
         let beside_data = || PathBuf::from(DEFAULT_DATA_DIR).join("secrets");
-        Target::New(ClusterOptions {
+        Target::New(Box::new(ClusterOptions {
             seed_file: self.seed_file.clone(),
             from: self.from.clone(),
             secrets_dir: self.secrets_dir.clone().unwrap_or_else(beside_data),
@@ -70,7 +70,7 @@ impl ClusterArgs {
             public: self.public,
             others: self.others.clone(),
             history: None,
-        })
+        }))
     }
 
     pub fn app_options(&self) -> AppOptions {

@@ -121,6 +121,7 @@ def test_a_profile_reaches_the_cluster_with_test_credentials(runner, developer, 
     assert "3 passed" in run_project(tmp_path, source, runner=runner, **developer)
 
 
+@pytest.mark.slow
 def test_real_aws_keeps_the_credentials_and_the_package_still_avoids_the_proxy(developer, tmp_path):
     source = """
         import os, boto3

@@ -1,5 +1,6 @@
 """A clean cluster for each test, the application's own clients, and the helpers."""
 
+import json
 import os
 from datetime import timedelta
 from pathlib import Path
@@ -40,14 +41,34 @@ def test_one_process_serves_all_tests_and_is_replaced_if_a_test_stops_it(_meridi
         assert third.client().list_keys()["Keys"] == []
 
 
+@pytest.mark.parametrize("is_administrator", [True, False])
+def test_an_enforced_seed_is_reset_with_the_users_credentials_or_restarted(
+    _meridian_pool, monkeypatch, tmp_path, is_administrator
+):
+    root = {"access_keys": [{"id": "AKIAROOT", "secret": "root-secret"}]}
+    accounts = [{"id": "111122223333", "root": root}]
+    seed = tmp_path / "seed.json"
+    seed.write_text(json.dumps({"version": 1, "authorization": "enforced", "accounts": accounts}))
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", "AKIAROOT")
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "root-secret" if is_administrator else "wrong")
+    credentials = {"aws_access_key_id": "AKIAROOT", "aws_secret_access_key": "root-secret"}
+    with _meridian_pool.for_test([US], seed) as first, first.environment():
+        first.client(**credentials).create_key()
+        if is_administrator:
+            first.heal()
+    with _meridian_pool.for_test([US], seed) as second:
+        assert (second is first) == is_administrator
+        assert second.client(**credentials).list_keys()["Keys"] == []
+
+
 def test_the_session_has_another_cluster(meridian, meridian_session):
     assert meridian.endpoint != meridian_session.endpoint
     own_client(meridian)
 
 
-@pytest.mark.meridian(seed_file=SEED, regions=[US])
+@pytest.mark.meridian(seed_file=SEED, regions=[EU, US])
 def test_a_marker_names_the_seed_to_which_a_reset_returns(meridian):
-    assert meridian.regions == (US,)
+    assert meridian.regions[:2] == (EU, US)
     kms = own_client(meridian)
     ciphertext = kms.encrypt(KeyId="alias/seeded", Plaintext=b"hello")["CiphertextBlob"]
     kms.create_key()

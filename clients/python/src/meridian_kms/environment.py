@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 import os
 import re
@@ -12,6 +13,8 @@ from dataclasses import dataclass
 from typing import Any
 
 import boto3  # type: ignore[import-untyped]
+import botocore.handlers  # type: ignore[import-untyped]
+import botocore.hooks  # type: ignore[import-untyped]
 import botocore.loaders  # type: ignore[import-untyped]
 import botocore.session  # type: ignore[import-untyped]
 
@@ -132,7 +135,8 @@ def _new_session(previous: Any) -> Any:
     default = os.environ.get("AWS_DEFAULT_REGION")
     region = previous.region_name if previous and default else default
     loader = _shared_loader(os.environ.get("AWS_DATA_PATH"))
-    core = botocore.session.get_session()
+    handlers = copy.copy(_builtin_handlers(tuple(botocore.handlers.BUILTIN_HANDLERS)))
+    core = botocore.session.Session(event_hooks=handlers, include_builtin_handlers=False)
     core.register_component("data_loader", loader)
     session = boto3.Session(
         botocore_session=core, region_name=None if region == default else region
@@ -140,6 +144,14 @@ def _new_session(previous: Any) -> Any:
     # Each session appends boto3's own folder again.
     loader.search_paths[:] = dict.fromkeys(loader.search_paths)
     return session
+
+
+@functools.lru_cache(maxsize=1)
+def _builtin_handlers(_current: tuple[Any, ...]) -> Any:
+    """Registering them is most of the time that a new session takes. moto adds to their list."""
+    handlers = botocore.hooks.HierarchicalEmitter()
+    botocore.session.Session(event_hooks=handlers)
+    return handlers
 
 
 @functools.cache

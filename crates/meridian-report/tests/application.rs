@@ -162,6 +162,28 @@ fn the_cause_is_the_newest_fault_that_is_still_active() {
 }
 
 #[test]
+fn a_fault_is_not_blamed_for_an_error_that_it_does_not_inject() {
+    let mut lines = Lines::default();
+    let throttle = json!({"refuse": {"code": "ThrottlingException"}});
+    lines.begin(0, "calls refuse", json!({"region": US}), throttle);
+    for code in ["ThrottlingException", "InvalidKeyUsageException"] {
+        lines.call(100, US, "Encrypt", Some(code));
+    }
+    lines.call(200, US, "Encrypt", Some("NotFoundException"));
+    let missing_alias = lines.0.len() - 2;
+    lines.0[missing_alias]["key"] = Value::Null;
+    for line in lines.0.iter_mut().filter(|it| it["type"] == "fail") {
+        line["by_fault"] = json!(true);
+    }
+    let expected = [
+        "a fault was active: calls refuse",
+        "us-east-1 refused the request by the rules of KMS, possibly from an older view",
+        "us-east-1 has no key with this name",
+    ];
+    assert_eq!(lines.causes(), expected);
+}
+
+#[test]
 fn a_cause_names_what_happened_to_the_key_later_in_a_region_that_was_added() {
     let mut lines = Lines::default();
     lines.saw(0, US, "Enabled");

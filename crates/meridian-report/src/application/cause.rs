@@ -70,11 +70,13 @@ impl<'a> Causes<'a> {
         let region = self.regions[request.target.region].as_str();
         let by_fault = matches!(attempt.end, End::Refused { by_fault: true, .. });
         let faults = &self.faults[request.target.region];
+        // A history also says `by_fault` of every error of a read that may have been stale.
+        let is_injected = by_fault && faults.refusal_codes.contains(code);
         match (code, faults.kind_during(attempt.began_ms, attempt.ended_ms)) {
             ("", Some("calls lose" | "calls reset")) => {
                 format!("{region} did what was asked, and a fault lost the answer")
             }
-            (_, Some(fault)) if by_fault || code.is_empty() => {
+            (_, Some(fault)) if is_injected || code.is_empty() => {
                 format!("a fault was active: {fault}")
             }
             ("NoLeader" | "Unreachable" | "ServiceUnavailable", Some(fault)) => {
@@ -83,11 +85,16 @@ impl<'a> Causes<'a> {
             ("NoLeader" | "Unreachable" | "ServiceUnavailable", None) => {
                 format!("{region} had no leader")
             }
-            ("NotFoundException", None) => format!("{region} has no key with this name"),
+            ("NotFoundException", _) if request.subject.key.is_none() => {
+                format!("{region} has no key with this name")
+            }
             ("", None) => "the client stopped waiting, or the region could not say".into(),
             ("KMSInternalException", _) => {
                 "another region, or a key store, could not be reached".into()
             }
+            (_, _) if by_fault => format!(
+                "{region} refused the request by the rules of KMS, possibly from an older view"
+            ),
             (_, _) => format!("{region} refused the request by the rules of KMS"),
         }
     }

@@ -1,6 +1,6 @@
 //! The faults of a run, indexed by region and time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_judge::history::{FaultSite, HistoryEvent};
 
@@ -21,6 +21,8 @@ pub(super) struct LoggedFault {
     pub(super) operation: Option<String>,
     /// The time of the last reset before it.
     pub(super) last_reset_ms: Option<i64>,
+    /// The error code of a `refuse` fault.
+    refusal_code: Option<String>,
     pub(super) began_ms: i64,
     pub(super) ended_ms: Option<i64>,
     /// How often it had an effect. Only the event of its end says so.
@@ -33,6 +35,8 @@ pub(super) struct RegionFaults<'a> {
     /// For each, the last one before it that ends later. These links only lead through faults that
     /// are active at the same time, so a search does not slow down as a run gets longer.
     outlasted_by: Vec<Option<usize>>,
+    /// The error codes that these faults inject.
+    pub(super) refusal_codes: BTreeSet<&'a str>,
 }
 
 impl FaultLog {
@@ -54,6 +58,7 @@ impl FaultLog {
                     site: *site,
                     operation: fault["calls"]["operation"].as_str().map(str::to_owned),
                     last_reset_ms: self.last_reset_ms,
+                    refusal_code: fault["refuse"]["code"].as_str().map(str::to_owned),
                     began_ms: *at_ms,
                     ended_ms: None,
                     effects: None,
@@ -79,12 +84,14 @@ impl FaultLog {
         let mut found = RegionFaults {
             faults: Vec::new(),
             outlasted_by: Vec::new(),
+            refusal_codes: BTreeSet::new(),
         };
         for fault in self.all.iter().filter(|it| it.touches(region)) {
             let ends_later = |it: &usize| found.faults[*it].end_ms() > fault.end_ms();
             let longer = found.search(found.faults.len()).find(ends_later);
             found.faults.push(fault);
             found.outlasted_by.push(longer);
+            found.refusal_codes.extend(fault.refusal_code.as_deref());
         }
         found
     }

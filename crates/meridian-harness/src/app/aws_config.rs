@@ -90,8 +90,11 @@ impl AwsConfig {
         self.profiles.len() > 1 || self.profiles.values().any(|it| it.contains_key(CONFIGURED))
     }
 
+    /// Some SDKs allow quotes around a value, and a comment after it.
     pub fn default_region(&self) -> Option<&str> {
-        Some(self.profiles.get("default")?.get("region")?)
+        let value = self.profiles.get("default")?.get("region")?;
+        let region = value.split([' ', '\t', '#', ';']).next()?;
+        Some(region.trim_matches(['"', '\'']))
     }
 
     /// Whether any profile has an endpoint, for all services or for one.
@@ -143,7 +146,7 @@ fn sections(text: &str) -> Vec<(&str, Section)> {
     let mut sections: Vec<(&str, Section)> = Vec::new();
     // The last key, with its indentation.
     let mut last: Option<(String, usize)> = None;
-    for line in text.trim_start_matches('\u{feff}').lines() {
+    for line in text.trim_start_matches('\u{feff}').split(['\r', '\n']) {
         let content = line.trim();
         let indent = line.len() - line.trim_start().len();
         if content.is_empty() || content.starts_with(['#', ';']) {
@@ -204,6 +207,14 @@ mod tests {
         assert!(file.contains("s3 = \n  addressing_style = path\n"));
         assert!(file.ends_with("s3 = \n  endpoint_url = http://127.0.0.1:9000\n"));
         assert!(config.has_endpoints() && config.has_profiles());
+    }
+
+    #[test]
+    fn the_default_region_is_read_as_people_write_it() {
+        for line in ["region = \"eu-west-1\"", "region=eu-west-1 # Ireland"] {
+            let config = AwsConfig::parse(&format!("[default]\r{line}\r"), "", None);
+            assert_eq!(config.default_region(), Some("eu-west-1"), "{line}");
+        }
     }
 
     #[test]

@@ -34,7 +34,10 @@ def test_a_run_without_a_call_tests_nothing(tmp_path):
         assert "made no KMS call" in text
         assert "--as-aws" in text
         assert "`crash us-east-1 at Decrypt` never began" in text
-    assert "made no KMS call" in (tmp_path / "instant/junit.xml").read_text()
+    for name in ("junit.xml", "report.json"):
+        text = (tmp_path / "instant" / name).read_text()
+        assert "made no KMS call" in text
+        assert "`crash us-east-1 at Decrypt` never began" in text
     assert result_of("--allow-no-calls", "--", "true")["status"] == "survived"
 
 

@@ -22,12 +22,13 @@ export function verdict({ application, cases, violation }) {
 }
 
 /** What there is to say about it: what failed and why, or how much went well. */
-function details({ application, cases, violation }, go) {
+function details({ application, cases, violation, warnings }, go) {
   const failed = cases.filter((it) => it.failure !== null);
   const why = (...words) => element("p", {}, words);
   return [
     failed.map((it) => why(element("code", {}, it.name), ` ${it.failure}`)),
     application && element("p", {}, answered(application)),
+    warnings.map((it) => why(element("strong", {}, "Warning: "), it)),
     application &&
       violation &&
       why(mark(false), "Meridian broke a promise of its own. Please report it."),

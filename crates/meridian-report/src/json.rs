@@ -47,6 +47,7 @@ pub(crate) fn summary(run: &Run<'_>) -> Value {
         "digest": run.digest,
         "good": run.is_good(),
         "cases": run.cases,
+        "warnings": run.warnings,
         "application": run.application,
         "clients": run.application.is_none().then(|| Clients::of(run.history)),
         "kept": run.verdict.violation.is_none(),

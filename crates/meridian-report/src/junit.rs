@@ -29,7 +29,8 @@ fn write(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
         let found = promises.iter().filter(|(.., outcome)| *outcome == wanted);
         found.count()
     };
-    let cases = run.cases.len();
+    let cases = run.cases.len() + run.warnings.len();
+    let skipped = count(PromiseStatus::NeverChecked) + run.warnings.len();
     let failed = run.failures().count();
     let suite = xml
         .create_element("testsuite")
@@ -40,14 +41,14 @@ fn write(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
             (failed + count(PromiseStatus::Broken)).to_string().as_str(),
         ))
         .with_attribute(("errors", "0"))
-        .with_attribute((
-            "skipped",
-            count(PromiseStatus::NeverChecked).to_string().as_str(),
-        ))
+        .with_attribute(("skipped", skipped.to_string().as_str()))
         .with_attribute(("time", (run.end_ms() as f64 / 1000.0).to_string().as_str()));
     suite.write_inner_content(|xml| {
         for case in run.cases {
             write_case(case, xml)?;
+        }
+        for warning in run.warnings {
+            write_skipped(warning, "nothing was tested", xml)?;
         }
         for (name, times, outcome) in &promises {
             let case = xml
@@ -80,6 +81,14 @@ fn write_case(case: &Case, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     Ok(())
 }
 
+fn write_skipped(name: &str, why: &str, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
+    xml.create_element("testcase")
+        .with_attribute(("classname", "application"))
+        .with_attribute(("name", name))
+        .write_inner_content(|xml| remark("skipped", why, xml))?;
+    Ok(())
+}
+
 fn remark(kind: &str, text: &str, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     let element = xml.create_element(kind);
     element.with_attribute(("message", text)).write_empty()?;
@@ -105,11 +114,7 @@ pub fn junit_cases(name: &str, cases: &[Case], not_tried: &[String]) -> String {
                 write_case(case, xml)?;
             }
             for name in not_tried {
-                let case = xml
-                    .create_element("testcase")
-                    .with_attribute(("classname", "application"))
-                    .with_attribute(("name", name.as_str()));
-                case.write_inner_content(|xml| remark("skipped", "not tried", xml))?;
+                write_skipped(name, "not tried", xml)?;
             }
             Ok(())
         })?;

@@ -22,6 +22,8 @@ pub struct Run<'a> {
     pub verdict: &'a Verdict,
     /// What was expected of the run besides the promises.
     pub cases: &'a [Case],
+    /// Parts of the run that tested nothing, such as a fault that never began.
+    pub warnings: &'a [&'a str],
     /// What it was like for the application, where there was one.
     pub application: Option<&'a Application>,
 }

@@ -28,6 +28,7 @@ fn run<'a>(history: &'a History, verdict: &'a Verdict) -> Run<'a> {
         history,
         verdict,
         cases: &[],
+        warnings: &[],
         application: None,
     }
 }

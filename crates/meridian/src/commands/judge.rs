@@ -52,6 +52,7 @@ pub fn run(args: &JudgeArgs) -> anyhow::Result<()> {
             history: &history,
             verdict: &verdict,
             cases: &[],
+            warnings: &[],
             application: None,
         };
         report_files::write(console, directory, &run)?;

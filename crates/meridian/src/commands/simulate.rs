@@ -164,6 +164,7 @@ fn write_report(
         history: &report.history,
         verdict: &report.verdict,
         cases: &[],
+        warnings: &[],
         application: None,
     };
     report_files::write(console, directory, &run)

@@ -215,6 +215,7 @@ fn write_report(console: Console, directory: &Path, run: &Run) -> anyhow::Result
         history: &run.result.history()?,
         verdict: &run.result.verdict(),
         cases: &run.result.cases(&run.command),
+        warnings: &run.result.warnings().collect::<Vec<_>>(),
         application: Some(&run.result.application),
     };
     report_files::write(console, directory, &report)

@@ -129,6 +129,7 @@ pub fn report<T>(
             timings: outcome.timings.clone(),
         },
         cases,
+        warnings: &[],
         application,
     })
 }
@@ -195,6 +196,10 @@ async fn live(
     let result = meridian_harness::run(&plan, &control).await?;
     if result.status() == Status::Interrupted {
         return Err(Interrupted.into());
+    }
+    // The scenario's own calls are not counted, so only an application's can be missing.
+    for warning in result.warnings().filter(|_| result.exit.is_some()) {
+        console.say(format!("warning: {warning}"));
     }
     let history = match args.report {
         Some(_) => result.history()?,

@@ -137,6 +137,7 @@ def test_another_service_is_refused_or_forwarded(user, server):
     assert requests == ["secretsmanager.ListSecrets"]
 
 
+@pytest.mark.slow
 def test_the_user_keeps_an_endpoint_of_another_service(user, server, tmp_path):
     url, requests = server
     services = f"[services own]\nsecrets_manager =\n  endpoint_url = {url}\n"

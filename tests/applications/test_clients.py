@@ -47,6 +47,7 @@ def test_the_fixture_is_the_cluster_of_meridian_test():
 
 
 @pytest.mark.parametrize("runner", [(), pytest.param(UNDER_TEST, marks=pytest.mark.slow)])
+@pytest.mark.slow
 def test_each_test_has_a_clean_cluster_with_xdist(runner):
     said = run((*runner, *PYTEST, "-n2", "-k", "alias"), CLIENTS / "python", PYTHONPATH="src")
     assert "4 passed" in said

@@ -22,7 +22,11 @@ FAULT = ("--fault", "refuse us-east-1 ThrottlingException --operation ListKeys")
 
 @pytest.mark.parametrize(
     ("flags", "workers", "code"),
-    [((), "0", 1), (("--isolate", "test"), "0", 0), (("--isolate", "test"), "2", 0)],
+    [
+        (("--isolate", "test"), "0", 0),
+        pytest.param((), "0", 1, marks=pytest.mark.slow),
+        pytest.param(("--isolate", "test"), "2", 0, marks=pytest.mark.slow),
+    ],
 )
 def test_isolate_resets_the_cluster_between_tests(flags, workers, code, tmp_path):
     (tmp_path / "test_orders.py").write_text(CLIENT + SUITE)

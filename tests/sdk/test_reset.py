@@ -122,12 +122,10 @@ def test_a_reset_does_not_import_the_seed_again(seeded):
 def test_the_console_forgets_what_was_before_a_reset(seeded):
     key = create_key(seeded.kms(US))["KeyId"]
     seeded.advance_clock("400d")
-    eventually(lambda: key.encode() in seeded.get("/events/now")[1], True)
+    assert key.encode() in seeded.get("/events/now")[1]
     reset(seeded)
-    eventually(
-        lambda: seeded.get("/events/now")[1],
-        lambda events: key.encode() not in events and GENERATED.encode() in events,
-    )
+    events = seeded.get("/events/now")[1]
+    assert key.encode() not in events and GENERATED.encode() in events
 
 
 def test_connections_survive_a_reset(seeded):

@@ -145,7 +145,7 @@ pub async fn catch_up(
         if !core.has_caught_up() && !core.barrier().await {
             return Err(Status::unavailable("this node has not caught up yet"));
         }
-        events.next_look().await;
+        events.refresh().await;
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! * `GET /events`: the past, and then what is new. Who sends the ID of the last event that arrived,
 //!   in `Last-Event-ID`, gets what came after it.
-//! * `GET /events/now`: how everything is, and no more.
+//! * `GET /events/now`: how everything is, with every change that this process has answered.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -68,6 +68,9 @@ async fn answer(State(events): State<EventStream>, uri: Uri, headers: HeaderMap)
     if events.is_open && is_misled(&headers) {
         let why = "Any site could have this name: ask by the address of the machine.\n";
         return (StatusCode::FORBIDDEN, why).into_response();
+    }
+    if uri.path() == NOW {
+        events.here.refresh().await;
     }
     let all = events.all();
     let last = headers.get("last-event-id").and_then(|it| it.to_str().ok());

@@ -30,7 +30,9 @@ pub async fn observe(process: Process) {
     let events = &process.recent_events;
     let mut now = Situation::default();
     let mut calls = CallCounts::default();
+    let mut refresh_requests = events.refresh_requests();
     loop {
+        let requests = *refresh_requests.borrow_and_update();
         let next = situation(&process, &now);
         if !now.regions.is_empty()
             && next.names().starts_with(&now.names())
@@ -41,10 +43,11 @@ pub async fn observe(process: Process) {
         } else {
             events.begin_anew(next.clone());
         }
+        events.refreshed(requests);
         now = next;
         let [busy, calm] = PAUSE;
         let pause = if events.is_followed() { busy } else { calm };
-        tokio::time::sleep(pause).await;
+        let _ = tokio::time::timeout(pause, refresh_requests.changed()).await;
     }
 }
 

@@ -12,7 +12,7 @@ use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, Region, RegionName};
 use meridian_proto::node::v1::EventPosition;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 
 use crate::clock::machine_now_ms;
 use crate::events::event::{Event, LiveEvent};
@@ -29,6 +29,9 @@ const PART_EVENTS_MAX: usize = 2_500;
 /// A follower hears something so often, so that both sides notice when the other one is gone.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
+/// How long a refresh waits for an observer, which is stopped during a reset.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// How many refused calls are told one by one in a second.
 const REFUSED_MAX: u32 = 20;
 
@@ -44,7 +47,10 @@ pub struct RecentEvents {
     state: Mutex<State>,
     /// The number of the next event.
     next: watch::Sender<u64>,
-    looked: Notify,
+    /// How many refreshes were requested.
+    requested: watch::Sender<u64>,
+    /// How many of them the observer has carried out.
+    refreshed: watch::Sender<u64>,
 }
 
 #[derive(Default)]
@@ -101,7 +107,8 @@ impl Default for RecentEvents {
             began_ms: machine_now_ms(),
             state: Mutex::default(),
             next: watch::Sender::new(0),
-            looked: Notify::new(),
+            requested: watch::Sender::new(0),
+            refreshed: watch::Sender::new(0),
         }
     }
 }
@@ -123,8 +130,25 @@ impl RecentEvents {
     }
 
     /// Waits until the events have all that has happened so far, unless nobody notes any more.
-    pub async fn next_look(&self) {
-        let _ = tokio::time::timeout(Duration::from_secs(1), self.looked.notified()).await;
+    pub async fn refresh(&self) {
+        let mut request = 0;
+        self.requested.send_modify(|count| {
+            *count += 1;
+            request = *count;
+        });
+        let mut refreshed = self.refreshed.subscribe();
+        let done = refreshed.wait_for(|count| *count >= request);
+        let _ = tokio::time::timeout(REFRESH_TIMEOUT, done).await;
+    }
+
+    /// The number of calls of [`Self::refresh`], for the observer.
+    pub fn refresh_requests(&self) -> watch::Receiver<u64> {
+        self.requested.subscribe()
+    }
+
+    /// The events have all that happened before the first `requests` refreshes were requested.
+    pub fn refreshed(&self, requests: u64) {
+        self.refreshed.send_replace(requests);
     }
 
     /// These things have happened, and led to this.
@@ -132,7 +156,6 @@ impl RecentEvents {
         let mut state = self.state();
         self.append(&mut state, events);
         state.now = now.clone();
-        self.looked.notify_waiters();
         let is_over = state.parts.back().is_none_or(|part| {
             let length = Duration::from_millis((self.now_ms() - part.at_ms).unsigned_abs());
             part.events.len() >= PART_EVENTS_MAX || length >= PART_LENGTH
@@ -148,7 +171,6 @@ impl RecentEvents {
         state.parts.clear();
         self.next.send_modify(|next| *next += 1);
         state.now = now;
-        self.looked.notify_waiters();
         self.begin_part(&mut state);
     }
 

@@ -17,6 +17,7 @@ from calls import create_key, describe, eventually, replicate
 from cluster import ACCOUNT, CALL_S, EU, US, Cluster, started
 from test_operations import outcome
 from test_seed import allowing, write
+from wire import Wire, check_error
 
 WATCH_KEY_SET = "/meridian.v1.KeySets/WatchKeySet"
 ADVANCE_CLOCK = "/meridian.v1.Chaos/AdvanceClock"
@@ -155,7 +156,8 @@ def administer(cluster: Cluster) -> Iterator[Callable[..., tuple[int, str]]]:
 
 def test_faults_need_a_right(administer):
     fault = {"link": {"from": US, "to": EU}, "cut": {}, "duration_ms": 1}
-    for path, document in [("/chaos/faults", fault), ("/_localstack/chaos/faults", [])]:
+    localstack = [("/_localstack/chaos/faults", []), ("/_localstack/chaos/effects", {})]
+    for path, document in [("/chaos/faults", fault), *localstack]:
         for nobody in (None, "nobody"):
             assert administer(nobody, "POST", path, document)[0] == 403
         status, text = administer("mover", "POST", path, document)
@@ -166,11 +168,22 @@ def test_faults_need_a_right(administer):
     assert administer("breaker", "POST", "/chaos/verdict")[0] == 403
 
 
+def test_the_resets_of_other_emulators_need_a_right(administer):
+    for path in ("/moto-api/reset", "/_localstack/state/reset", "/_localstack/state/kms/reset"):
+        assert administer(None, "POST", path)[0] == 403
+        assert "meridian:InjectFault" in administer("mover", "POST", path)[1]
+
+
+def test_a_request_needs_a_signature(cluster):
+    answer = Wire(cluster).call("ListKeys", Authorization=None)
+    check_error(answer, "MissingAuthenticationTokenException", "Missing Authentication Token")
+
+
 def test_whoever_is_known_may_look_and_anybody_may_monitor(administer):
     for path in ("/regions", "/chaos/faults"):
         assert administer("idler", "GET", path)[0] == 200
         assert administer(None, "GET", path)[0] == 403
-    for path in ("/health", "/metrics"):
+    for path in ("/health", "/metrics", "/_localstack/health", "/_localstack/init/ready"):
         assert administer(None, "GET", path)[0] == 200
 
 

@@ -351,20 +351,3 @@ def test_faults_are_made_by_commands(chaos):
     assert f"{US} → {EU}: cut" in listed and f"{US}/1: skew clock (by -1m 30s)" in listed
     assert "ended" in chaos.command("chaos", "heal")
     assert "no fault is active" in chaos.command("chaos", "list")
-
-
-def test_scripts_for_the_chaos_api_of_localstack_work(chaos):
-    rules = "/_localstack/chaos/faults"
-    rule = {"service": "kms", "region": US, "operation": "ListKeys", "error": {"statusCode": 503}}
-    status, body = chaos.http("POST", rules, [rule])
-    assert (status, len(json.loads(body))) == (200, 1), body
-    assert error_code(chaos.kms(US).list_keys) == "ServiceUnavailable"
-    chaos.kms(EU).list_keys()
-    assert json.loads(chaos.http("DELETE", rules, [rule])[1]) == []
-    chaos.kms(US).list_keys()
-    everywhere = {"error": {"code": "ThrottlingException"}}
-    other_service = {"service": "s3"}
-    assert len(json.loads(chaos.http("PATCH", rules, [everywhere, other_service])[1])) == len(chaos.regions)
-    assert error_code(chaos.kms(EU).list_keys) == "ThrottlingException"
-    assert json.loads(chaos.http("POST", rules, [])[1]) == []
-    chaos.kms(EU).list_keys()

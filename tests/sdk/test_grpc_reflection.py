@@ -6,6 +6,9 @@ import grpc
 import pytest
 from google.rpc import error_details_pb2, status_pb2
 from grpc_health.v1 import health_pb2, health_pb2_grpc
+from grpc_reflection.v1alpha.proto_reflection_descriptor_database import (
+    ProtoReflectionDescriptorDatabase,
+)
 
 from calls import NEW, NOBODY, import_material, imported_key, new_material
 from cluster import CALL_S, EU, US
@@ -131,3 +134,8 @@ def test_watching_a_key_that_does_not_exist_fails(schema):
     with pytest.raises(grpc.RpcError) as caught:
         next(schema.watch(US, NOBODY))
     assert error_info(caught.value).reason == "NotFoundException"
+
+
+def test_reflection_describes_the_details_of_an_error(channel):
+    file = ProtoReflectionDescriptorDatabase(channel).FindFileContainingSymbol("google.rpc.ErrorInfo")
+    assert "ErrorInfo" in [message.name for message in file.message_type]

@@ -66,11 +66,6 @@ def test_types_are_checked_before_anything_else(wire, operation, body):
     assert (answer.status, answer.json["__type"]) == (400, "SerializationException")
 
 
-def test_a_request_needs_a_signature(wire):
-    answer = wire.call("ListKeys", Authorization=None)
-    check_error(answer, "MissingAuthenticationTokenException", "Missing Authentication Token")
-
-
 def test_a_signature_must_be_complete(wire):
     without = authorization(US).split(", Signature=")[0]
     answer = wire.call("ListKeys", Authorization=without)

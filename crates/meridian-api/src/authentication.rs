@@ -7,7 +7,7 @@ use http::request::Parts;
 use meridian_iam::signature::SignedRequest;
 use meridian_iam::{AccessKey, Directory, PrincipalKind};
 use meridian_kms::iam::{Holder as HeldBy, IssuedKey};
-use meridian_kms::{Caller, RegionName};
+use meridian_kms::{AccountId, Caller, RegionName};
 
 use crate::machine_clock::machine_now_ms;
 use crate::refusal::Refusal;
@@ -66,11 +66,15 @@ impl Authentication {
     ///
     /// # Errors
     /// Nobody's: UnrecognizedClientException.
-    pub(crate) fn holder(&self, credential: &Credential<'_>) -> Result<Holder<'_>, Refusal> {
+    pub(crate) fn holder(
+        &self,
+        credential: &Credential<'_>,
+        default_account: AccountId,
+    ) -> Result<Holder<'_>, Refusal> {
         match self {
             Authentication::Open => {
                 credential.check_access_key()?;
-                Ok(Holder::Anybody)
+                Ok(Holder::Anybody { default_account })
             }
             Authentication::Enforced { directory, now_ms } => {
                 let key = directory.access_key(credential.access_key_id);
@@ -85,7 +89,9 @@ impl Authentication {
 
 /// Whose a credential is, before it is known whether it was used by its holder.
 pub(crate) enum Holder<'a> {
-    Anybody,
+    Anybody {
+        default_account: AccountId,
+    },
     Known {
         key: &'a AccessKey,
         now_ms: i64,
@@ -137,7 +143,9 @@ impl Holder<'_> {
         request_id: &str,
     ) -> Result<Caller, Refusal> {
         let (key, now_ms) = match self {
-            Holder::Anybody => return Ok(credential.caller(region, request_id)),
+            Holder::Anybody { default_account } => {
+                return Ok(credential.caller(*default_account, region, request_id));
+            }
             Holder::Issued(caller) => {
                 return Ok(Caller {
                     request_id: request_id.to_owned(),

@@ -101,15 +101,22 @@ async fn call<B>(
 where
     B: http_body::Body<Data = Bytes, Error: Into<BoxError>>,
 {
-    let operation = operation(&head.headers).ok_or(Refusal::UnknownOperation)?;
+    // A request that was written by hand may have any JSON media type, and no body.
+    let is_unsigned = door.takes_unsigned(head);
+    let operation = operation(&head.headers, is_unsigned).ok_or(Refusal::UnknownOperation)?;
     observed.operation = operation.name();
     let body = read(body).await?;
 
     let (region, kms, caller) = door.authenticate(head, &body, request_id)?;
     observed.region = Some(region.clone());
 
-    let request = decode(operation, &body)?;
-    observed.asks(&*kms, &caller, &request);
+    let json: &[u8] = if is_unsigned && body.is_empty() {
+        b"{}"
+    } else {
+        &body
+    };
+    let request = decode(operation, json)?;
+    door.observe_request(observed, &*kms, &caller, &request);
     door.check(&region, caller.account, &request)?;
     let response = kms.call(caller, request).await?;
     observed.answered(&response);
@@ -117,11 +124,12 @@ where
 }
 
 /// The operation of the target, if the request is AWS JSON 1.1 at all.
-fn operation(headers: &HeaderMap) -> Option<Operation> {
+fn operation(headers: &HeaderMap, takes_any_json: bool) -> Option<Operation> {
     let content_type = headers.get(CONTENT_TYPE)?;
     if content_type != MEDIA_TYPE {
         let media_type = content_type.to_str().ok()?.split(';').next()?;
-        if !media_type.trim_end().eq_ignore_ascii_case(MEDIA_TYPE) {
+        let is_json = takes_any_json && media_type.contains("json");
+        if !is_json && !media_type.trim_end().eq_ignore_ascii_case(MEDIA_TYPE) {
             return None;
         }
     }

@@ -21,6 +21,11 @@ use crate::request_id::{self, REQUEST_ID};
 
 const MEDIA_TYPE: &str = "application/x-www-form-urlencoded";
 
+const IAM_VERSION: &str = "2010-05-08";
+
+/// The API versions of IAM and STS.
+pub(crate) const VERSIONS: [&str; 2] = [IAM_VERSION, "2011-06-15"];
+
 /// Whom a request is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Service {
@@ -32,7 +37,7 @@ impl Service {
     /// A request says it by the version of the API.
     fn of(request: &QueryRequest) -> Service {
         match request.get("Version") {
-            Some("2010-05-08") => Service::Iam,
+            Some(IAM_VERSION) => Service::Iam,
             _ => Service::Sts,
         }
     }

@@ -12,11 +12,11 @@ use meridian_proto::validation_message;
 use crate::audit::Auditor;
 use crate::authentication::{Authentication, Holder, issued, token};
 use crate::aws_query::Service;
-use crate::front::{Cluster, Front, Scope};
+use crate::front::{Cluster, Front, FrontOptions, Scope};
 use crate::kms::Kms;
 use crate::observer::{Observation, Observer};
 use crate::refusal::Refusal;
-use crate::sigv4::Credential;
+use crate::sigv4::{self, Credential};
 use crate::throttle::Throttle;
 use crate::trail::Trail;
 use crate::user_identity::identity as user_identity;
@@ -33,6 +33,7 @@ pub(crate) struct Door {
     observer: Arc<dyn Observer>,
     auditor: Option<Arc<dyn Auditor>>,
     is_recorded: bool,
+    pub(crate) options: FrontOptions,
 }
 
 impl Door {
@@ -45,6 +46,7 @@ impl Door {
             observer: front.observer,
             auditor: front.auditor,
             is_recorded: front.is_recorded,
+            options: front.options,
         }
     }
 
@@ -66,6 +68,16 @@ impl Door {
         body: &[u8],
         request_id: &str,
     ) -> Result<(RegionName, Arc<dyn Kms>, Caller), Refusal> {
+        if self.takes_unsigned(head) {
+            let name = match &self.scope {
+                Scope::Region(own) => Some(own.clone()),
+                Scope::Cluster => self.cluster.regions().into_iter().next(),
+            };
+            let found = name.and_then(|name| self.region(&name));
+            let (region, kms) = found.ok_or_else(no_such_region)?;
+            let caller = sigv4::root(self.options.default_account, &region, request_id);
+            return Ok((region, kms, caller));
+        }
         let credential = Credential::parse(head.headers.get(AUTHORIZATION))?;
         let holder = self.holder(&credential, (head, body))?;
         let (region, kms) = self.region(credential.region).ok_or_else(|| {
@@ -82,6 +94,15 @@ impl Door {
         Ok((region, kms, caller))
     }
 
+    /// Whether a request has no signature and needs none. One in the URL is not ignored, since it
+    /// names a region.
+    pub(crate) fn takes_unsigned(&self, head: &Parts) -> bool {
+        !head.headers.contains_key(AUTHORIZATION)
+            && self.options.accepts_unsigned
+            && self.is_open()
+            && head.uri.query().is_none_or(|it| !it.contains("X-Amz-"))
+    }
+
     /// Whose credential it is.
     fn holder(
         &self,
@@ -96,7 +117,8 @@ impl Door {
         {
             return Ok(Holder::Issued(caller));
         }
-        self.authentication.holder(credential)
+        self.authentication
+            .holder(credential, self.options.default_account)
     }
 
     /// Where a call of IAM or STS is carried out that was signed for this region. IAM writes in one
@@ -175,11 +197,24 @@ impl Door {
         account: AccountId,
         request: &Request,
     ) -> Result<(), KmsError> {
-        refuse_violations(&request.violations())?;
+        let public = (self.options.without_secrets)(request);
+        refuse_violations(&public.as_ref().unwrap_or(request).violations())?;
         match &self.throttle {
             Some(throttle) => throttle.admit(region, account, request),
             None => Ok(()),
         }
+    }
+
+    /// Tells an observation what a request asks for, but none of its secrets.
+    pub(crate) fn observe_request(
+        &self,
+        observed: &mut Observation,
+        kms: &dyn Kms,
+        caller: &Caller,
+        request: &Request,
+    ) {
+        let public = (self.options.without_secrets)(request);
+        observed.asks(kms, caller, public.as_ref().unwrap_or(request));
     }
 
     /// Starts to watch a request. On a region's own port the region is known

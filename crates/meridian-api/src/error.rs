@@ -29,6 +29,9 @@ pub(crate) fn http_status(error: &CallError) -> StatusCode {
         CallError::NoLeader | CallError::Unavailable { .. } | CallError::Reset => {
             StatusCode::SERVICE_UNAVAILABLE
         }
+        CallError::Injected { status, .. } => {
+            StatusCode::from_u16(*status).unwrap_or(StatusCode::SERVICE_UNAVAILABLE)
+        }
     }
 }
 
@@ -39,6 +42,14 @@ fn grpc_code(error: &CallError) -> Code {
         CallError::NoLeader | CallError::Unavailable { .. } | CallError::Reset => Code::Unavailable,
         CallError::Timeout { .. } => Code::DeadlineExceeded,
         CallError::Internal(_) => Code::Internal,
+        CallError::Injected { status, code } => match status {
+            401 => Code::Unauthenticated,
+            403 => Code::PermissionDenied,
+            404 => Code::NotFound,
+            429 => Code::ResourceExhausted,
+            500.. => Code::Unavailable,
+            _ => ErrorCode::from_name(code).map_or(Code::InvalidArgument, kms_grpc_code),
+        },
     }
 }
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::middleware::from_fn_with_state;
-use meridian_kms::RegionName;
 use meridian_kms::iam::IssuedKey;
+use meridian_kms::{AccountId, RegionName, Request};
 use tonic::service::Routes;
 
 use crate::administration::Administration;
@@ -70,6 +70,28 @@ pub struct Front {
     pub auditor: Option<Arc<dyn Auditor>>,
     /// Callers are to say which calls repeat another.
     pub is_recorded: bool,
+    pub options: FrontOptions,
+}
+
+/// Where a port departs from AWS, for clients of other emulators. By default, nowhere.
+#[derive(Clone, Copy)]
+pub struct FrontOptions {
+    /// The account of a caller whose credentials name none, where signatures are not verified.
+    pub default_account: AccountId,
+    /// Whether a request for KMS needs no signature there. It is for the port's first region.
+    pub accepts_unsigned: bool,
+    /// The request as it is validated and logged, if that is not the whole of it.
+    pub without_secrets: fn(&Request) -> Option<Request>,
+}
+
+impl Default for FrontOptions {
+    fn default() -> FrontOptions {
+        FrontOptions {
+            default_account: AccountId::default(),
+            accepts_unsigned: false,
+            without_secrets: |_| None,
+        }
+    }
 }
 
 impl Front {

@@ -13,6 +13,8 @@
 //!
 //! There are no rules about keys here, no Raft and no disk.
 
+mod addressee;
+mod admin_error;
 mod administration;
 mod arrivals;
 mod audit;
@@ -48,6 +50,7 @@ mod unfinished;
 mod unwritten;
 mod user_identity;
 
+pub use admin_error::AdminError;
 pub use administration::{Administration, AdministrativeCall, Judge};
 pub use arrivals::{Arrival, Arrivals, clients};
 pub use audit::{AuditContext, Auditor};
@@ -55,7 +58,7 @@ pub use authentication::Authentication;
 pub use browser::is_name_of_any_site;
 pub use crowd::Crowd;
 pub use error::CallError;
-pub use front::{Cluster, Front, Scope};
+pub use front::{Cluster, Front, FrontOptions, Scope};
 pub use kms::Kms;
 pub use machine_clock::machine_now_ms;
 pub use observer::{Observer, RefusedCall};

@@ -1,22 +1,24 @@
 //! `OtherServices`: passes on what is for other services of AWS, so that an application has one
 //! endpoint for all of them. Without them, such a request is refused in a form that its client reads.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, CONNECTION, HOST};
+use http::header::{CONNECTION, CONTENT_TYPE, HOST};
 use http::uri::{PathAndQuery, Scheme};
-use http::{HeaderValue, Request, StatusCode, Uri, Version};
+use http::{HeaderValue, Method, Request, StatusCode, Uri, Version};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use tower::BoxError;
 
 use crate::request_id::{self, REQUEST_ID};
-use crate::{aws_json, aws_query, grpc};
+use crate::{addressee, aws_json, aws_query};
 
-/// The services that are answered here.
-const SERVED: [&str; 3] = ["kms", "sts", "iam"];
+/// How long the other emulator may take for a request of our own, such as a reset.
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// It has nothing in it that JSON or XML would have to escape.
 const NOT_SERVED: &str = "This endpoint is Meridian, which serves KMS, STS and IAM. To pass calls for \
@@ -33,6 +35,31 @@ impl OtherServices {
     pub fn at(endpoint: Uri) -> OtherServices {
         let client = Client::builder(TokioExecutor::new()).build_http();
         OtherServices { endpoint, client }
+    }
+
+    /// Sends a request of our own, with a JSON body or an empty one.
+    ///
+    /// # Errors
+    /// It is not answered with success.
+    pub async fn send(
+        &self,
+        method: Method,
+        path: &'static str,
+        body: String,
+    ) -> Result<(), String> {
+        let mut request = Request::new(Body::from(body));
+        *request.method_mut() = method;
+        *request.uri_mut() = Uri::from_static(path);
+        let json = HeaderValue::from_static("application/json");
+        request.headers_mut().insert(CONTENT_TYPE, json);
+        let request = self.readdressed(request);
+        let what = format!("{} {}", request.method(), request.uri());
+        match tokio::time::timeout(SEND_TIMEOUT, self.client.request(request)).await {
+            Ok(Ok(response)) if response.status().is_success() => Ok(()),
+            Ok(Ok(response)) => Err(format!("{what} answers {}", response.status())),
+            Ok(Err(error)) => Err(format!("{what} fails: {error}")),
+            Err(_) => Err(format!("{what} times out")),
+        }
     }
 
     /// Passes a request on, and its answer back.
@@ -78,15 +105,6 @@ impl OtherServices {
     }
 }
 
-/// Whether a request was signed for another service. A call of KMS with such a signature is left to
-/// KMS, which refuses it.
-pub(crate) fn is_for_them<B>(request: &Request<B>) -> bool {
-    let headers = request.headers();
-    aws_json::target(headers).is_none()
-        && !grpc::is_grpc(headers)
-        && service(request).is_some_and(|service| !SERVED.contains(&service))
-}
-
 /// Says what is served here, in the protocol of the service that the request is for.
 pub(crate) async fn refuse<B>(request: Request<B>) -> Response
 where
@@ -94,7 +112,9 @@ where
 {
     let error = |code| format!("<Error><Code>{code}</Code><Message>{NOT_SERVED}</Message></Error>");
     let invalid = error("InvalidAction");
-    let (media_type, text) = match (service(&request), aws_query::is_form(request.headers())) {
+    let s3 = addressee::has_s3_signature_v2(&request).then_some("s3");
+    let service = addressee::signed_service(&request).or(s3);
+    let (media_type, text) = match (service, aws_query::is_form(request.headers())) {
         (Some("s3"), _) => ("text/xml", error("NotImplemented")),
         (Some("ec2"), _) => (
             "text/xml",
@@ -118,42 +138,4 @@ where
         (aws_json::DEFINITE, "true"),
     ];
     (StatusCode::BAD_REQUEST, headers, text).into_response()
-}
-
-/// The service in the scope of a signature, which is in the headers or, if somebody signed a link,
-/// in the address.
-fn service<B>(request: &Request<B>) -> Option<&str> {
-    let header = request.headers().get(AUTHORIZATION);
-    let header = header.and_then(|it| it.to_str().ok()).unwrap_or_default();
-    let scope = match header.split_once("Credential=") {
-        Some((_, scope)) => scope.split(',').next()?.split('/').nth(3),
-        None => {
-            let query = request.uri().query()?;
-            let (_, scope) = query.split_once("X-Amz-Credential=")?;
-            scope.split('&').next()?.split("%2F").nth(3)
-        }
-    };
-    scope.map(str::trim)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_scope_of_a_signature_says_whose_a_request_is() {
-        let signed = |scope: &str| {
-            let value =
-                format!("AWS4-HMAC-SHA256 Credential={scope}, SignedHeaders=host, Signature=1");
-            let request = Request::post("/").header(AUTHORIZATION, value).body(());
-            is_for_them(&request.unwrap())
-        };
-        assert!(signed("test/20260101/us-east-1/s3/aws4_request"));
-        assert!(!signed("test/20260101/us-east-1/kms/aws4_request"));
-        assert!(!signed("test/20260101/us-east-1/sts/aws4_request"));
-        let link =
-            "/bucket/it?X-Amz-Credential=test%2F20260101%2Fus-east-1%2Fs3%2Faws4_request&a=b";
-        assert!(is_for_them(&Request::get(link).body(()).unwrap()));
-        assert!(!is_for_them(&Request::get("/health").body(()).unwrap()));
-    }
 }

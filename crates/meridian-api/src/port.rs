@@ -5,16 +5,18 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::Router;
+use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::header::{ACCEPT, ORIGIN};
-use http::{Method, Request, Uri};
+use http::{Method, Request, StatusCode, Uri};
 use http_body::Body;
 use tonic_web::GrpcWebLayer;
 use tower::{BoxError, Layer as _, Service, ServiceExt as _, service_fn};
 
+use crate::addressee::{self, Addressee};
 use crate::door::Door;
 use crate::grpc::KeyManagement;
 use crate::other_services::{self, OtherServices};
@@ -22,6 +24,10 @@ use crate::{aws_json, aws_query, browser, grpc, unwritten};
 
 /// The route that answers a browser which opens the port.
 pub const HOME: &str = "/console";
+
+/// An unsigned form is read whole to find its service. A message of SQS has up to 1 MiB before it
+/// is encoded.
+const FORM_BYTES_MAX: usize = 4 << 20;
 
 /// The operations on both wires, which are nearly all that comes, and every
 /// other route. A router's own steps would be a tenth of the cost of a call.
@@ -34,7 +40,14 @@ pub struct Port {
     key_management: Option<KeyManagement>,
     routes: Router,
     /// Get what is not for KMS.
-    others: Option<OtherServices>,
+    others: Option<Others>,
+}
+
+#[derive(Clone)]
+struct Others {
+    services: OtherServices,
+    /// Answers 204 for each path that `routes` has, and does nothing else.
+    route_check: Router,
 }
 
 impl Port {
@@ -51,6 +64,14 @@ impl Port {
 
     /// Passes on what is for other services.
     pub fn with_others(self, others: Option<OtherServices>) -> Port {
+        let others = others.map(|services| {
+            let found = |_: axum::extract::Request, _: Next| async { StatusCode::NO_CONTENT };
+            let routes = self.routes.clone().route_layer(from_fn(found));
+            Others {
+                services,
+                route_check: routes.fallback(StatusCode::NOT_FOUND),
+            }
+        });
         Port { others, ..self }
     }
 
@@ -70,12 +91,61 @@ impl Port {
         B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
         R: 'static,
     {
-        if other_services::is_for_them(&request) {
-            return match self.others.clone() {
-                Some(others) => async move { sent(others.answer(request).await) }.boxed(),
-                None => other_services::refuse(request).map(sent).boxed(),
-            };
+        match (addressee::of(&request), &self.others) {
+            (Addressee::OtherService, None) => other_services::refuse(request).map(sent).boxed(),
+            (Addressee::OtherService, Some(others)) => {
+                let services = others.services.clone();
+                async move { sent(services.answer(request).await) }.boxed()
+            }
+            (Addressee::Unknown, Some(others)) => {
+                let request = request.map(axum::body::Body::new);
+                let answered = self.clone().answer_or_pass_on(others.clone(), request);
+                answered.map(sent).boxed()
+            }
+            (Addressee::Meridian | Addressee::Unknown, _) => self.answer_here(request, sent),
         }
+    }
+
+    /// Decides by path and body about a request whose headers name no service.
+    async fn answer_or_pass_on(self, others: Others, request: axum::extract::Request) -> Response {
+        let is_root = request.uri().path() == "/";
+        let (request, is_ours) = if addressee::has_host_of_other_service(&request) {
+            (request, false)
+        } else if is_root && aws_query::is_form(request.headers()) {
+            let (head, body) = request.into_parts();
+            let form = match axum::body::to_bytes(body, FORM_BYTES_MAX).await {
+                Ok(form) => form,
+                Err(error) => {
+                    let why = format!("The form cannot be read: {error}\n");
+                    return (StatusCode::BAD_REQUEST, why).into_response();
+                }
+            };
+            let is_ours = addressee::is_form_for_identity_service(&form);
+            (Request::from_parts(head, form.into()), is_ours)
+        } else if is_root {
+            let is_console = request.method() == Method::GET && is_browser(&request);
+            (request, is_console)
+        } else {
+            let mut probe = Request::new(axum::body::Body::empty());
+            *probe.uri_mut() = request.uri().clone();
+            let Ok(answer) = others.route_check.oneshot(probe).await;
+            (request, answer.status() != StatusCode::NOT_FOUND)
+        };
+        match is_ours {
+            true => self.answer_here(request, |it| it).await,
+            false => others.services.answer(request).await,
+        }
+    }
+
+    fn answer_here<B, R>(
+        &self,
+        request: Request<B>,
+        sent: fn(Response) -> R,
+    ) -> BoxFuture<'static, R>
+    where
+        B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
+        R: 'static,
+    {
         match request.headers().get(ORIGIN).cloned() {
             None => self.route(request, sent),
             Some(origin) => {

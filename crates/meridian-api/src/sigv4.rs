@@ -1,8 +1,7 @@
 //! A SigV4 Authorization header: who calls, which region, with what signature.
 //!
 //! Where nobody is authenticated, an access key ID of twelve digits stands for
-//! the account with that number; any other one for a user of account
-//! 000000000000.
+//! the account with that number; any other one for a user of the default account.
 
 use http::HeaderValue;
 use meridian_iam::AccessKey;
@@ -138,11 +137,16 @@ impl<'a> Credential<'a> {
     }
 
     /// Who calls, where nobody has to prove it.
-    pub(crate) fn caller(&self, region: &RegionName, request_id: &str) -> Caller {
+    pub(crate) fn caller(
+        &self,
+        default_account: AccountId,
+        region: &RegionName,
+        request_id: &str,
+    ) -> Caller {
         match self.access_key_id.parse() {
             Ok(account) => root(account, region, request_id),
             Err(_) => {
-                let account = AccountId::default();
+                let account = default_account;
                 Caller {
                     account,
                     principal: principal(region, account, ["user/", self.access_key_id]),

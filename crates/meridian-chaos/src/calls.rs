@@ -1,6 +1,6 @@
 //! What faults do to a client's call.
 
-use meridian_proto::v1::Calls;
+use meridian_proto::v1::{Calls, Refuse};
 
 use crate::odds::Odds;
 use crate::{At, Effect, Fault, Faults, delay, key_names};
@@ -19,8 +19,8 @@ pub struct IncomingCall<'a> {
 /// What the front door does with one call.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CallEffects {
-    /// Refuses it with this AWS code, before it has any effect.
-    pub refuse: Option<String>,
+    /// Refuses it with this error, before it has any effect.
+    pub refuse: Option<Refuse>,
     /// Carries it out and loses the answer.
     pub lose_answer: bool,
     /// Carries it out and closes the connection.
@@ -51,7 +51,7 @@ impl Faults {
             }
             match &fault.effect {
                 Effect::Refuse(it) => {
-                    effects.refuse.get_or_insert_with(|| it.code.clone());
+                    effects.refuse.get_or_insert_with(|| it.clone());
                 }
                 Effect::Delay(it) => {
                     let delay_ms = delay::draw_ms(it, odds);
@@ -90,7 +90,7 @@ impl Fault {
 
 #[cfg(test)]
 mod tests {
-    use meridian_proto::v1::{Delay, Refuse};
+    use meridian_proto::v1::Delay;
 
     use super::*;
     use crate::When;
@@ -119,8 +119,11 @@ mod tests {
             account: Some("000000000000".into()),
             ..calls()
         };
-        let code = "ThrottlingException".to_owned();
-        let refusal = Effect::Refuse(Refuse { code: code.clone() });
+        let code = Refuse {
+            code: "ThrottlingException".to_owned(),
+            status_code: None,
+        };
+        let refusal = Effect::Refuse(code.clone());
         let faults = faults([fault(At::Calls(described), refusal)]);
         let refused = |call: IncomingCall<'_>, now_ms| {
             let effects = faults.call_effects(&call, now_ms, &mut Counting::default());

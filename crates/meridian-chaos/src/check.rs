@@ -12,6 +12,8 @@ use crate::{At, Effect, Fault, When};
 /// What any service of AWS answers that is down, KMS too.
 pub const UNAVAILABLE: &str = "ServiceUnavailable";
 
+const CODE_BYTES_MAX: usize = 128;
+
 /// The IDs of a cluster's nodes, by region.
 pub type Nodes = BTreeMap<String, Vec<u64>>;
 
@@ -45,6 +47,12 @@ pub enum FaultError {
     /// AWS KMS has no such error code.
     #[error("{0:?} is not an error code of AWS KMS; it has {known}", known = codes())]
     UnknownCode(String),
+    /// An HTTP status that is no error.
+    #[error("the status code of an error is from 400 to 599, not {0}")]
+    StatusCode(u32),
+    /// An error code that cannot be sent.
+    #[error("an error code has up to {CODE_BYTES_MAX} letters, digits, spaces and ._-:")]
+    InvalidCode,
     /// A probability is between nothing and always.
     #[error("a probability is between 0 and 1, not {0}")]
     Probability(String),
@@ -134,17 +142,29 @@ impl Fault {
             | Effect::PutBack(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Stale(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Bandwidth(it) => above_zero("bytes_per_s", it.bytes_per_s).map(drop),
-            Effect::Refuse(it) if it.code.is_empty() => Err(FaultError::Missing("code")),
-            Effect::Refuse(it)
-                if ErrorCode::from_name(&it.code).is_none() && it.code != UNAVAILABLE =>
-            {
-                Err(FaultError::UnknownCode(it.code.clone()))
-            }
+            Effect::Refuse(it) => check_refusal(it),
             Effect::Stretch(it) if it.phase() == v1::stretch::Phase::Unspecified => {
                 Err(FaultError::Missing("phase"))
             }
             _ => Ok(()),
         }
+    }
+}
+
+fn check_refusal(refuse: &v1::Refuse) -> Checked<()> {
+    let code = &refuse.code;
+    // It goes into JSON, gRPC metadata and the labels of metrics as it is.
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-: ".contains(it);
+    match refuse.status_code {
+        _ if code.is_empty() => Err(FaultError::Missing("code")),
+        None if ErrorCode::from_name(code).is_none() && code != UNAVAILABLE => {
+            Err(FaultError::UnknownCode(code.clone()))
+        }
+        Some(status) if !(400..600).contains(&status) => Err(FaultError::StatusCode(status)),
+        Some(_) if code.len() > CODE_BYTES_MAX || !code.chars().all(is_plain) => {
+            Err(FaultError::InvalidCode)
+        }
+        _ => Ok(()),
     }
 }
 

@@ -4,7 +4,15 @@ use std::collections::BTreeMap;
 
 use meridian_proto::v1;
 
-use crate::{Fault, FaultError, Profile};
+use crate::{At, Fault, FaultError, Profile};
+
+const EVERY_REGION: &str = ".every-region.";
+
+/// The ID for one of a set of faults on calls, one in each region. A region that starts later gets
+/// such a fault too.
+pub fn every_region_id(set: &str, region: &str) -> String {
+    format!("{set}{EVERY_REGION}{region}")
+}
 
 /// All faults that have not been removed.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -31,8 +39,21 @@ impl Faults {
         }
     }
 
-    /// Adds what the profile that is set, if any, has for a region that joins these others.
+    /// Adds the faults for a region that joins these others: those of the profile, and those that
+    /// are in every region.
     pub fn region_joins(&mut self, region: &str, others: &[String]) {
+        let copy = |fault: &Fault| {
+            let (set, _) = fault.id.split_once(EVERY_REGION)?;
+            let mut copy = fault.clone();
+            let At::Calls(calls) = &mut copy.at else {
+                return None;
+            };
+            region.clone_into(&mut calls.region);
+            copy.id = every_region_id(set, region);
+            Some(copy)
+        };
+        let copies: Vec<Fault> = self.active.values().filter_map(copy).collect();
+        copies.into_iter().for_each(|it| self.add(it));
         if let Some(profile) = self.active.keys().find_map(|id| Profile::of_fault(id)) {
             let all = [others, &[region.to_owned()]].concat();
             let known = profile.faults(others).len();

@@ -28,7 +28,7 @@ pub use check::{FaultError, Nodes, UNAVAILABLE};
 pub use condition::{Condition, ProposalFate};
 pub use fact_summary::FactSummary;
 pub use fault::{Fault, When};
-pub use faults::Faults;
+pub use faults::{Faults, every_region_id};
 pub use key_names::{call_key_names, key_names, short_key_name};
 pub use link_effects::LinkEffects;
 pub use meridian_proto::FaultKind;

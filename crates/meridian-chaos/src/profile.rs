@@ -162,6 +162,7 @@ impl Profile {
                 some(stale(2_000, Part::Whole), 500),
                 calls(Effect::Refuse(Refuse {
                     code: "ThrottlingException".into(),
+                    status_code: None,
                 })),
                 calls(Effect::Lose(())),
             ],

@@ -37,6 +37,7 @@ mod material;
 mod material_id;
 mod opened;
 mod pair;
+mod private_key_formats;
 mod proxied;
 mod sealed;
 mod sealed_secret;

@@ -127,6 +127,7 @@ static FRONT: LazyLock<Port> = LazyLock::new(|| {
         observer: Arc::new(Silent),
         auditor: Some(Arc::new(Silent)),
         is_recorded: false,
+        options: Default::default(),
     };
     front.port(Administration::default(), Router::new())
 });

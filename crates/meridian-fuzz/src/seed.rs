@@ -2,6 +2,7 @@
 //! policies and its materials. A mistake of the format is told in a few words
 //! and shows no secret; the secrets of the corpus all have [`SECRET`] in them.
 
+use meridian_emulators::local_kms::{Placement, read_any_seed};
 use meridian_iam::PolicyDocument;
 use meridian_scenario::seed::SeedError;
 
@@ -12,7 +13,11 @@ const MESSAGE_CHARS_MAX: usize = 500;
 
 pub(crate) fn run(bytes: &[u8]) -> Option<()> {
     let text = std::str::from_utf8(bytes).ok()?;
-    let seed = match meridian_scenario::seed::read(text) {
+    let placement = Placement {
+        account: Default::default(),
+        region: &"us-east-1".parse().expect("it is a region"),
+    };
+    let seed = match read_any_seed(text, &placement) {
         Ok(seed) => seed,
         Err(error) => {
             check(text, &error);
@@ -56,12 +61,21 @@ mod tests {
         let mapped = golden.replacen(&format!("root-{SECRET}"), &format!("[{SECRET}]"), 1);
         let newer = golden.replacen("version: 1", "version: 2", 1);
         let aliases = "a: &a [x, x, x, x]\nb: &b [*a, *a, *a, *a]\nc: [*b, *b, *b, *b]\n";
+        let local_kms = format!(
+            "Keys:\n  Symmetric:\n    Aes:\n    - Metadata: {{KeyId: {id}}}\n      \
+             BackingKeys: [{}]\nAliases:\n- {{AliasName: alias/a, TargetKeyId: {id}}}\n",
+            "ab".repeat(32),
+            id = "00000000-0000-4000-8000-00000000002a",
+        );
+        let not_hex = local_kms.replacen("ababab", SECRET, 1);
         crate::corpus::holds(
             "seed",
             &[
                 ("golden", golden.into()),
                 ("json", json.into()),
                 ("refused_secret_list", mapped.into()),
+                ("local_kms", local_kms.into()),
+                ("refused_local_kms_not_hex", not_hex.into()),
                 ("refused_version", newer.into()),
                 ("refused_aliases", aliases.into()),
             ],

@@ -89,6 +89,9 @@ pub struct NodeStatus {
 /// `GET /health`, as far as a client needs it.
 #[derive(Deserialize)]
 pub struct Health {
+    /// `ok`, or what is missing.
+    pub status: String,
+    pub regions_without_leader: Vec<String>,
     #[serde(default)]
     pub regions_without_seed: Vec<String>,
 }

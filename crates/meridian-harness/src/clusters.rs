@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::FutureExt;
+use meridian_emulators::reset::reset_others;
 use meridian_kms::RegionName;
 use meridian_node::{OtherServices, RunningCluster, Snapshot, UpOptions, Verdict};
 use meridian_scenario::Scenario;
@@ -122,7 +123,14 @@ impl Clusters {
         let member = self.pool.lock().await.members.get(number).cloned();
         let member = member.with_context(|| format!("there is no cluster {number}"))?;
         let running = member.running.read().await;
-        running.as_ref().context(STOPPED)?.reset().await
+        running.as_ref().context(STOPPED)?.reset().await?;
+        // Leased clusters run side by side, and share the emulator of the other services.
+        if let (0, Some(url)) = (number, &self.settings.options.others)
+            && let Err(why) = reset_others(&OtherServices::at(url.clone())).await
+        {
+            tracing::warn!(why, "the other services were not reset");
+        }
+        Ok(())
     }
 
     pub async fn members(&self) -> Vec<Arc<Member>> {
@@ -170,7 +178,7 @@ impl ClusterSettings {
             options.listen = self.options.listen.unwrap_or(options.listen);
         }
         options.from = snapshot.filter(|_| request.seed_file.is_none());
-        let seed_file = options.seed.clone();
+        let seed = options.read_seed()?;
         let cluster = RunningCluster::start(options).await?;
         cluster.wait_until_healthy(START_TIMEOUT).await?;
         cluster.wait_until_seeded().await?;
@@ -181,8 +189,8 @@ impl ClusterSettings {
             true => AppEnv::with_real_aws(&endpoint),
             false => AppEnv::isolated(&endpoint, &directory)?,
         };
-        if let Some(file) = &seed_file {
-            env.add_seeded_keys(file)?;
+        if let Some(seed) = seed {
+            env.add_seeded_keys(&seed);
         }
         let proxy = match self.app.as_aws {
             true => Some(AwsProxy::start(&endpoint, &[], self.on_event.clone()).await?),
@@ -238,6 +246,7 @@ impl ClusterSettings {
             record: Some(history.to_owned()),
             seed: seed_file.or(self.options.seed_file.as_ref()).cloned(),
             others: self.options.others.clone().map(OtherServices::at),
+            default_account: self.options.default_account,
             ..UpOptions::in_memory(regions)
         })
     }

@@ -58,6 +58,8 @@ pub struct ClusterOptions {
     pub public: bool,
     /// Where calls for other AWS services are forwarded.
     pub others: Option<http::Uri>,
+    /// The account of callers whose credentials name none.
+    pub default_account: meridian_kms::AccountId,
     /// Where to keep the history; a temporary file by default.
     pub history: Option<PathBuf>,
 }

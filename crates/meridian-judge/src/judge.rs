@@ -27,6 +27,7 @@ use crate::mixed_window::MixedWindow;
 use crate::never_backwards::NeverBackwards;
 use crate::one_id::OneId;
 use crate::one_primary::OnePrimary;
+use crate::reused_ids::ReusedIds;
 use crate::sessions::Sessions;
 use crate::verdict::{
     CheckCounts, Objection, Promise, PromiseContext, Timings, Verdict, Violation,
@@ -45,6 +46,7 @@ pub struct Judge {
     open: BTreeMap<u64, Invoked>,
     keys: BTreeMap<(KeyRef, usize), Arc<KeySnapshot>>,
     disturbances: Disturbances,
+    reused_ids: ReusedIds,
     verdict: Verdict,
     /// The regions that the violation names.
     violated: Vec<usize>,
@@ -67,6 +69,7 @@ impl Judge {
             open: BTreeMap::new(),
             keys: BTreeMap::new(),
             disturbances: Disturbances::default(),
+            reused_ids: ReusedIds::default(),
             verdict: Verdict {
                 violation: None,
                 checked,
@@ -132,6 +135,9 @@ impl Judge {
         }
         self.restoring = 0;
         self.disturbances.see(seen);
+        if self.reused_ids.hides(seen, &mut self.keys, &mut self.open) {
+            return;
+        }
         if let HistoryEvent::PutBack { region, .. } = seen {
             self.promises.retain_mut(|it| it.outlives_put_back(*region));
             self.keys.retain(|(_, it), _| it != region);
@@ -193,6 +199,7 @@ impl Judge {
         self.open.clear();
         self.keys.clear();
         self.disturbances = Disturbances::default();
+        self.reused_ids = ReusedIds::default();
     }
 
     /// Shows every promise a key that a region starts with. This does not count as a check.

@@ -40,6 +40,7 @@ mod never_backwards;
 mod observations;
 mod one_id;
 mod one_primary;
+mod reused_ids;
 mod sessions;
 
 pub use causes::Cause;

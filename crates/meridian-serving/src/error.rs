@@ -8,6 +8,8 @@ use std::fmt;
 
 use meridian_kms::{ErrorCode, KmsError};
 
+pub(crate) const REFUSED_BY_FAULT: &str = "A fault refused the request.";
+
 /// Why a call failed: AWS's answer, or what only a cluster can suffer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallError {
@@ -27,6 +29,8 @@ pub enum CallError {
         /// What is down, in a sentence.
         message: String,
     },
+    /// A fault has refused the call with a code and an HTTP status of its choice; definite.
+    Injected { code: &'static str, status: u16 },
     /// The connection is closed without an answer, on purpose; unknown.
     Reset,
     /// A bug or a broken disk; unknown.
@@ -37,7 +41,7 @@ impl CallError {
     /// True when nothing has happened and nothing will.
     pub fn is_definite(&self) -> bool {
         match self {
-            CallError::Kms(_) | CallError::NoLeader => true,
+            CallError::Kms(_) | CallError::NoLeader | CallError::Injected { .. } => true,
             CallError::Timeout { definite } | CallError::Unavailable { definite, .. } => *definite,
             CallError::Reset | CallError::Internal(_) => false,
         }
@@ -63,6 +67,7 @@ impl CallError {
             CallError::Kms(error) => error.code.name(),
             CallError::NoLeader | CallError::Unavailable { .. } => "ServiceUnavailable",
             CallError::Timeout { .. } => "DependencyTimeoutException",
+            CallError::Injected { code, .. } => code,
             CallError::Reset => "ConnectionReset",
             CallError::Internal(_) => "KMSInternalException",
         }
@@ -90,6 +95,7 @@ impl CallError {
             CallError::Timeout { definite: false } => {
                 "The region did not answer in time. The request may have taken effect."
             }
+            CallError::Injected { .. } => REFUSED_BY_FAULT,
             CallError::Reset => "The connection was reset. The request may have taken effect.",
             CallError::Unavailable { message, .. } | CallError::Internal(message) => message,
         }))

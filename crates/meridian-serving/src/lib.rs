@@ -10,6 +10,7 @@
 
 mod call;
 mod error;
+mod injected_error;
 mod node;
 pub mod time_limits;
 mod view;

@@ -211,6 +211,7 @@ fn effect(dice: &mut Dice, name: &str) -> Effect {
         }),
         "refuse" => Effect::Refuse(Refuse {
             code: dice.pick(&CODES).name().to_owned(),
+            status_code: None,
         }),
         "reset" => Effect::Reset(()),
         "stretch" => {

@@ -8,8 +8,8 @@ pub use meridian_harness::client::{DEFAULT_ENDPOINT, DEFAULT_REGIONS};
 
 use crate::client::Cluster;
 use crate::commands::{
-    chaos, clock, demo, env, hunt, judge, key, node, replay, reset, run, scenario, secrets,
-    simulate, snapshot, status, test, up, verdict,
+    chaos, clock, completions, demo, env, health, hunt, judge, key, node, replay, reset, run,
+    scenario, secrets, simulate, snapshot, status, test, up, verdict,
 };
 
 /// Reads where a front door shall listen: an address, or a port of this machine.
@@ -20,6 +20,12 @@ pub fn listen_address(text: &str) -> Result<SocketAddr, String> {
             .parse()
             .map_err(|_| "write it like 127.0.0.1:4599, or only the port".into()),
     }
+}
+
+/// Reads the ID of an AWS account.
+pub fn account_id(text: &str) -> Result<meridian_kms::AccountId, String> {
+    text.parse()
+        .map_err(|_| "an account ID has 12 digits".into())
 }
 
 /// Reads a URL that begins with `http://`.
@@ -67,6 +73,8 @@ pub enum Command {
     Chaos(chaos::ChaosArgs),
     /// Show how each region of a running cluster is
     Status(status::StatusArgs),
+    /// Exit with 0 if a running cluster is ready for requests, and with 1 if it is not
+    Health(health::HealthArgs),
     /// Show the time of a running cluster, or move it forward
     Clock(clock::ClockArgs),
     /// Return a running cluster to its seed: keys, principals, faults and clock
@@ -85,6 +93,8 @@ pub enum Command {
     Judge(judge::JudgeArgs),
     /// Check every promise on a running cluster that was started with `up --record FILE`
     Verdict(verdict::VerdictArgs),
+    /// Print the script that completes commands and flags in a shell
+    Completions(completions::CompletionsArgs),
 }
 
 impl Command {
@@ -106,7 +116,12 @@ impl Command {
             Self::Test(args) => args.output,
             Self::Hunt(args) => args.output,
             Self::Env(_) => OutputFormat::Json,
-            Self::Run(_) | Self::Node(_) | Self::Secrets(_) | Self::Demo(_) => OutputFormat::Table,
+            Self::Run(_)
+            | Self::Node(_)
+            | Self::Secrets(_)
+            | Self::Demo(_)
+            | Self::Health(_)
+            | Self::Completions(_) => OutputFormat::Table,
         }
     }
 }
@@ -124,7 +139,7 @@ pub struct ClientArgs {
         default_value = DEFAULT_ENDPOINT
     )]
     pub endpoint: String,
-    /// Act as this account, a number of 12 digits [default: 000000000000]
+    /// Act as this account, a number of 12 digits [default: the cluster's default account]
     #[arg(long, global = true, env = "MERIDIAN_ACCOUNT", value_name = "ID")]
     pub account: Option<String>,
     /// Format of standard output

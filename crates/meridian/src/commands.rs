@@ -2,8 +2,10 @@
 
 pub mod chaos;
 pub mod clock;
+pub mod completions;
 pub mod demo;
 pub mod env;
+pub mod health;
 pub mod hunt;
 pub mod judge;
 pub mod key;
@@ -38,6 +40,8 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Key(args) => key::run(args).await,
         Command::Chaos(args) => chaos::run(args).await,
         Command::Status(args) => status::run(args).await,
+        Command::Health(args) => health::run(args).await,
+        Command::Completions(args) => completions::run(&args),
         Command::Clock(args) => clock::run(args).await,
         Command::Reset(args) => reset::run(args).await,
         Command::Snapshot(args) => snapshot::run(args).await,

@@ -413,3 +413,16 @@ fn a_key_is_replicated_moved_and_changed_in_the_regions_that_are_named() {
     let deleted = up.text(&words("key delete-alias a a --all-regions"));
     assert_eq!(deleted, "us-east-1  deleted alias/a\n");
 }
+
+#[test]
+fn completions_name_the_commands_and_flags() {
+    for shell in ["bash", "zsh", "fish", "powershell", "elvish"] {
+        let output = meridian(&["completions", shell]).output().unwrap();
+        assert!(output.status.success(), "{shell}");
+        let script = String::from_utf8(output.stdout).unwrap();
+        assert!(
+            script.contains("hunt") && script.contains("nodes-per-region"),
+            "{shell}"
+        );
+    }
+}

@@ -22,6 +22,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "meridian-api",
             "meridian-crypto",
+            "meridian-emulators",
             "meridian-iam",
             "meridian-judge",
             "meridian-kms",
@@ -33,6 +34,17 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "meridian-compat",
         &["meridian-kms", "meridian-proto", "meridian-raft"],
+    ),
+    (
+        "meridian-emulators",
+        &[
+            "meridian-api",
+            "meridian-chaos",
+            "meridian-crypto",
+            "meridian-kms",
+            "meridian-proto",
+            "meridian-scenario",
+        ],
     ),
     ("meridian-tls", &[]),
     ("meridian-serving", &["meridian-chaos", "meridian-kms"]),
@@ -53,6 +65,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-chaos",
             "meridian-compat",
             "meridian-crypto",
+            "meridian-emulators",
             "meridian-iam",
             "meridian-judge",
             "meridian-kms",
@@ -105,6 +118,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "meridian-harness",
         &[
             "meridian-chaos",
+            "meridian-emulators",
             "meridian-iam",
             "meridian-judge",
             "meridian-kms",
@@ -123,6 +137,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-chaos",
             "meridian-compat",
             "meridian-crypto",
+            "meridian-emulators",
             "meridian-harness",
             "meridian-iam",
             "meridian-judge",

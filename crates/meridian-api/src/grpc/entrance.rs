@@ -2,7 +2,7 @@
 //! two entries of a call's metadata do:
 //!
 //! * `x-meridian-region`: needed where several regions can be meant.
-//! * `x-meridian-account`: twelve digits; 000000000000 when left out. The
+//! * `x-meridian-account`: twelve digits; the default account when left out. The
 //!   caller is the root of that account.
 //!
 //! Where signatures are verified, a region that is named all the same has to be that of the
@@ -64,6 +64,7 @@ pub(crate) fn enter(
     }
     .ok_or_else(|| no_such_region(door))?;
     observed.region = Some(region.clone());
+    let default_account = door.options.default_account;
     let mut caller = match signed {
         Some(signed) => Caller {
             request_id: request_id.to_owned(),
@@ -71,9 +72,13 @@ pub(crate) fn enter(
         },
         None if door.is_open() => match claimed {
             Some(credential) if !metadata.contains_key(ACCOUNT) => {
-                credential.caller(&region, request_id)
+                credential.caller(default_account, &region, request_id)
             }
-            _ => sigv4::root(account(metadata)?, &region, request_id),
+            _ => sigv4::root(
+                account(metadata)?.unwrap_or(default_account),
+                &region,
+                request_id,
+            ),
         },
         // It came past the verification.
         None => return Err(KmsError::bare(ErrorCode::AccessDeniedException)),
@@ -86,12 +91,12 @@ pub(crate) fn enter(
     })
 }
 
-fn account(metadata: &MetadataMap) -> Result<AccountId, KmsError> {
+fn account(metadata: &MetadataMap) -> Result<Option<AccountId>, KmsError> {
     let Some(value) = metadata.get(ACCOUNT) else {
-        return Ok(AccountId::default());
+        return Ok(None);
     };
     let account = value.to_str().ok().and_then(|text| text.parse().ok());
-    account.ok_or_else(|| {
+    account.map(Some).ok_or_else(|| {
         KmsError::validation(format!("The metadata entry {ACCOUNT} must be 12 digits."))
     })
 }

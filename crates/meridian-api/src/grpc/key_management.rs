@@ -85,7 +85,7 @@ async fn call(
     shown.set_sensitive(true);
     let entered = enter(&door, &metadata, &extensions, &request_id, &mut observed);
     if let Ok(AdmittedCall { kms, caller, .. }) = &entered {
-        observed.asks(&**kms, caller, &request);
+        door.observe_request(&mut observed, &**kms, caller, &request);
     }
     match answer(&door, entered, request).await {
         Ok(response) => {

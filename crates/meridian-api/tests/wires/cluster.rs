@@ -198,6 +198,7 @@ impl FakeCluster {
             observer,
             auditor: Some(self.clone()),
             is_recorded: false,
+            options: Default::default(),
         }
         .port(Administration::default(), more)
     }

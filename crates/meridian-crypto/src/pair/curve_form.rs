@@ -16,9 +16,9 @@ pub(super) fn private_key_der(spec: KeySpec, pkcs8: &[u8]) -> Option<Zeroizing<V
         KeySpec::EccNistP256
         | KeySpec::EccNistP384
         | KeySpec::EccNistP521
-        | KeySpec::EccSecgP256k1 => {
-            Some(name_curve(pkcs8).expect("it was written with a version, a curve and both halves"))
-        }
+        | KeySpec::EccSecgP256k1 => Some(
+            name_curve(pkcs8).expect("it was written with a version, a curve and a private number"),
+        ),
         _ => None,
     }
 }
@@ -29,12 +29,13 @@ fn name_curve(pkcs8: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let mut inner = outer.expect(OCTET_STRING)?.inside();
     let mut key = inner.expect(SEQUENCE)?.inside();
     let (key_version, number) = (key.expect(INTEGER)?, key.expect(OCTET_STRING)?);
-    let public = key.expect(PUBLIC_KEY)?;
+    // A key that was read without its public half is written without it.
+    let public = key.optional(PUBLIC_KEY).map_or(&[][..], |it| it.whole);
 
     let mut identifiers = algorithm.inside();
     identifiers.expect(OBJECT_IDENTIFIER)?;
     let curve = write(CURVE, &[identifiers.expect(OBJECT_IDENTIFIER)?.whole]);
-    let parts = [key_version.whole, number.whole, &curve, public.whole];
+    let parts = [key_version.whole, number.whole, &curve, public];
     let key = Zeroizing::new(write(SEQUENCE, &parts));
     let key = Zeroizing::new(write(OCTET_STRING, &[&key]));
     let whole = write(SEQUENCE, &[version.whole, algorithm.whole, &key]);

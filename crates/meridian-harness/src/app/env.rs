@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::Context;
 use meridian_node::is_aws_region;
+use meridian_scenario::seed::Seed;
 use serde::Serialize;
-use zeroize::Zeroizing;
 
 use crate::app::aws_config::AwsConfig;
 use crate::app::env_var;
@@ -137,14 +137,12 @@ impl AppEnv {
     }
 
     /// Adds the keys of a seed file by their aliases.
-    pub(crate) fn add_seeded_keys(&mut self, file: &Path) -> anyhow::Result<()> {
-        let text = Zeroizing::new(std::fs::read_to_string(file)?);
-        for key in &meridian_scenario::seed::read(&text)?.keys {
+    pub(crate) fn add_seeded_keys(&mut self, seed: &Seed) {
+        for key in &seed.keys {
             for alias in &key.aliases {
                 self.add_key(alias, &key.id.to_string());
             }
         }
-        Ok(())
     }
 
     pub(crate) fn insert(&mut self, name: &str, value: &str) {

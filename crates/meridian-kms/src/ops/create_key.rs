@@ -108,7 +108,7 @@ pub fn plan(
 pub fn apply(region: &mut Region, change: &Change) -> Result<CreateKeyResponse, KmsError> {
     let here = region.name().clone();
     if region.key(&change.key).is_some() {
-        // Only an ID that an operator has chosen can be there.
+        // Only an ID that was chosen can be there.
         let arn = change.key.arn(&here);
         let text = format!("{arn} already exists.");
         return Err(KmsError::new(ErrorCode::AlreadyExistsException, text));

@@ -5,7 +5,7 @@
 //! member has not prepared (R1); until it ends the old material encrypts. Asking
 //! again while it runs succeeds and changes nothing.
 
-use meridian_crypto::{MaterialId, Sealed};
+use meridian_crypto::{MaterialId, Sealed, Vault};
 use meridian_proto::v1::{RotateKeyOnDemandRequest, RotateKeyOnDemandResponse};
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,13 @@ pub fn plan(
     let key = region.admit(cx, OPERATION, &request.key_id)?;
     check(region, key, region.now().max(cx.now))?;
     let generated = match key.shared.origin {
-        Origin::AwsKms => Some(generate(key, cx.vault, cx.entropy)),
+        Origin::AwsKms => Some(match cx.chosen.take().and_then(|it| it.material) {
+            None => generate(key, cx.vault, cx.entropy),
+            Some(seeded) => {
+                let id = Vault::seeded_material_id(&key.key.id, &seeded);
+                (id, cx.vault.seal(&key.key.id, &id, &seeded, cx.entropy))
+            }
+        }),
         // Keys in custom key stores have been refused.
         Origin::External | Origin::AwsCloudHsm | Origin::ExternalKeyStore => None,
     };

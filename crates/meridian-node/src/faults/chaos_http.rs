@@ -11,9 +11,9 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, post, put};
 use axum::{Json, Router};
+use meridian_api::AdminError;
 use meridian_compat::{fault, output};
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::ListFaultsResponse;
@@ -35,39 +35,11 @@ impl ChaosPages {
     }
 }
 
-type PageResult = Result<Json<Value>, Refused>;
-
-/// An error as these pages show it.
-pub struct Refused(StatusCode, String);
-
-impl Refused {
-    /// The request makes no sense.
-    pub fn bad_request(why: String) -> Refused {
-        Refused(StatusCode::BAD_REQUEST, why)
-    }
-}
-
-impl IntoResponse for Refused {
-    fn into_response(self) -> Response {
-        (self.0, Json(json!({"error": self.1}))).into_response()
-    }
-}
-
-impl From<tonic::Status> for Refused {
-    fn from(status: tonic::Status) -> Refused {
-        let code = match status.code() {
-            tonic::Code::InvalidArgument => StatusCode::BAD_REQUEST,
-            tonic::Code::PermissionDenied => StatusCode::FORBIDDEN,
-            tonic::Code::FailedPrecondition => StatusCode::CONFLICT,
-            _ => StatusCode::INTERNAL_SERVER_ERROR,
-        };
-        Refused(code, status.message().to_owned())
-    }
-}
+type PageResult = Result<Json<Value>, AdminError>;
 
 async fn add(State(chaos): State<ChaosService>, body: String) -> PageResult {
     let fault = fault::from_json(&body)
-        .map_err(|why| Refused::bad_request(format!("not a fault: {why}")))?;
+        .map_err(|why| AdminError::bad_request(format!("not a fault: {why}")))?;
     Ok(Json(json!({"id": chaos.add(fault).await?})))
 }
 
@@ -99,7 +71,7 @@ async fn clear(State(chaos): State<ChaosService>) -> PageResult {
 async fn remove(State(chaos): State<ChaosService>, Path(id): Path<String>) -> PageResult {
     match chaos.remove(&id).await? {
         Some(_) => Ok(Json(json!({"removed": 1}))),
-        None => Err(Refused(
+        None => Err(AdminError(
             StatusCode::NOT_FOUND,
             format!("no fault {id:?} is active"),
         )),

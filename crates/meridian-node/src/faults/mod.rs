@@ -5,6 +5,5 @@ pub mod active_faults;
 pub mod chaos_http;
 pub mod chaos_service;
 pub mod faulty;
-pub mod localstack_http;
 pub mod node_disk;
 pub mod node_faults;

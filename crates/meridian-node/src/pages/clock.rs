@@ -6,6 +6,7 @@
 use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use meridian_api::AdminError;
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::chaos_server::Chaos as _;
 use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest};
@@ -13,7 +14,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use tonic::Request;
 
-use crate::faults::chaos_http::Refused;
 use crate::faults::chaos_service::ChaosService;
 
 #[derive(Deserialize)]
@@ -30,14 +30,17 @@ pub fn router(chaos: ChaosService) -> Router {
         .with_state(chaos)
 }
 
-async fn show(State(chaos): State<ChaosService>) -> Result<Json<Value>, Refused> {
+async fn show(State(chaos): State<ChaosService>) -> Result<Json<Value>, AdminError> {
     let times = chaos.get_clock(Request::new(GetClockRequest {})).await?;
     Ok(Json(to_json("GetClockResponse", times.get_ref())))
 }
 
-async fn advance(State(chaos): State<ChaosService>, body: String) -> Result<Json<Value>, Refused> {
+async fn advance(
+    State(chaos): State<ChaosService>,
+    body: String,
+) -> Result<Json<Value>, AdminError> {
     let Advance { seconds, region } = serde_json::from_str(&body).map_err(|why| {
-        Refused::bad_request(format!(r#"expected a body like {{"seconds": 60}}: {why}"#))
+        AdminError::bad_request(format!(r#"expected a body like {{"seconds": 60}}: {why}"#))
     })?;
     let request = Request::new(AdvanceClockRequest { seconds, region });
     let times = chaos.advance_clock(request).await?;

@@ -13,25 +13,27 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use bytes::Bytes;
+use meridian_api::{AdminError, OtherServices};
+use meridian_emulators::reset::reset_others;
+use meridian_kms::RegionName;
 use serde_json::{Value, json};
 use tonic::Status;
 
-use crate::faults::chaos_http::Refused;
 use crate::start::lifecycle::{Lifecycle, ResetNotAllowed};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-type Slot = Arc<OnceLock<Weak<Lifecycle>>>;
+pub type LifecycleSlot = Arc<OnceLock<Weak<Lifecycle>>>;
 
-pub fn router(lifecycle: Slot) -> Router {
+pub fn router(lifecycle: LifecycleSlot, others: Option<OtherServices>) -> Router {
     Router::new()
-        .route("/reset", post(reset))
+        .route("/reset", post(move |slot| reset(slot, others)))
         .route("/snapshot", post(snapshot))
         .route("/convergence", get(convergence))
         .with_state(lifecycle)
 }
 
-fn lifecycle(slot: &Slot, action: &str) -> Result<Arc<Lifecycle>, Refused> {
+fn lifecycle(slot: &LifecycleSlot, action: &str) -> Result<Arc<Lifecycle>, AdminError> {
     slot.get().and_then(Weak::upgrade).ok_or_else(|| {
         let why = format!(
             "a cluster of `meridian node` processes cannot {action}: use `meridian up` for that"
@@ -40,7 +42,7 @@ fn lifecycle(slot: &Slot, action: &str) -> Result<Arc<Lifecycle>, Refused> {
     })
 }
 
-fn failed(error: anyhow::Error) -> Refused {
+fn failed(error: anyhow::Error) -> AdminError {
     let why = format!("{error:#}");
     match error.is::<ResetNotAllowed>() {
         true => Status::failed_precondition(why).into(),
@@ -48,15 +50,29 @@ fn failed(error: anyhow::Error) -> Refused {
     }
 }
 
-async fn reset(State(slot): State<Slot>) -> Result<Json<Value>, Refused> {
-    let regions = lifecycle(&slot, "be reset")?
-        .reset()
-        .await
-        .map_err(failed)?;
-    Ok(Json(json!({"reset": true, "regions": regions})))
+/// Resets the cluster alone, and returns its regions.
+pub async fn reset_cluster(slot: &LifecycleSlot) -> Result<Vec<RegionName>, AdminError> {
+    lifecycle(slot, "be reset")?.reset().await.map_err(failed)
 }
 
-async fn snapshot(State(slot): State<Slot>) -> Result<Response, Refused> {
+/// Not every emulator can be reset, so its failure does not fail the request.
+async fn reset(
+    State(slot): State<LifecycleSlot>,
+    others: Option<OtherServices>,
+) -> Result<Json<Value>, AdminError> {
+    let mut answer = json!({"reset": true, "regions": reset_cluster(&slot).await?});
+    if let Some(others) = others {
+        let reset = reset_others(&others).await;
+        answer["others_reset"] = reset.is_ok().into();
+        if let Err(why) = reset {
+            tracing::warn!(why, "the other services were not reset");
+            answer["others_error"] = why.into();
+        }
+    }
+    Ok(Json(answer))
+}
+
+async fn snapshot(State(slot): State<LifecycleSlot>) -> Result<Response, AdminError> {
     let lifecycle = lifecycle(&slot, "save a snapshot")?;
     let snapshot = lifecycle.snapshot().await.map_err(failed)?;
     let bytes = tokio::task::spawn_blocking(move || snapshot.to_bytes()).await;
@@ -69,14 +85,17 @@ async fn snapshot(State(slot): State<Slot>) -> Result<Response, Refused> {
     Ok((headers, Bytes::from_owner(bytes)).into_response())
 }
 
-async fn convergence(State(slot): State<Slot>, uri: Uri) -> Result<Json<Value>, Refused> {
+async fn convergence(
+    State(slot): State<LifecycleSlot>,
+    uri: Uri,
+) -> Result<Json<Value>, AdminError> {
     let timeout = match uri.query().filter(|it| !it.is_empty()) {
         None => DEFAULT_TIMEOUT,
         Some(query) => {
             let ms = query.strip_prefix("timeout_ms=");
             let ms = ms.and_then(|it| it.parse().ok()).ok_or_else(|| {
                 let why = format!("expected timeout_ms=N with a whole number, not {query:?}");
-                Refused::bad_request(why)
+                AdminError::bad_request(why)
             })?;
             Duration::from_millis(ms)
         }

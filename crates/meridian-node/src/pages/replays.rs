@@ -13,9 +13,8 @@ use axum::http::header;
 use axum::response::{Html, IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use meridian_api::AdminError;
 use serde_json::{Value, json};
-
-use crate::faults::chaos_http::Refused;
 
 /// The library that a program brings with it.
 pub trait Replays: Send + Sync {
@@ -66,7 +65,7 @@ pub fn for_administration(library: Library) -> Router {
 async fn list(State(library): State<Library>) -> Response {
     match tokio::task::spawn_blocking(move || library.list()).await {
         Ok(list) => Json(list).into_response(),
-        Err(failed) => Refused::bad_request(failed.to_string()).into_response(),
+        Err(failed) => AdminError::bad_request(failed.to_string()).into_response(),
     }
 }
 
@@ -83,14 +82,14 @@ async fn simulated(State(library): State<Library>, Path(name): Path<String>) -> 
     let played = tokio::task::spawn_blocking(move || library.simulate(&name)).await;
     match played {
         Ok(Ok(page)) => ([(header::CONTENT_SECURITY_POLICY, APART)], Html(page)).into_response(),
-        Ok(Err(why)) => Refused::bad_request(why.to_string()).into_response(),
-        Err(failed) => Refused::bad_request(failed.to_string()).into_response(),
+        Ok(Err(why)) => AdminError::bad_request(why.to_string()).into_response(),
+        Err(failed) => AdminError::bad_request(failed.to_string()).into_response(),
     }
 }
 
 async fn play(State(library): State<Library>, Path(name): Path<String>) -> Response {
     match library.play(&name) {
         Ok(()) => Json(json!({})).into_response(),
-        Err(why) => Refused::bad_request(why.to_string()).into_response(),
+        Err(why) => AdminError::bad_request(why.to_string()).into_response(),
     }
 }

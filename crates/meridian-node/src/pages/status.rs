@@ -7,6 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
+use meridian_emulators::localstack::InitScripts;
 use meridian_proto::node::v1::{StatusRequest, StatusResponse};
 use serde::Serialize;
 
@@ -23,6 +24,8 @@ pub struct StatusPages {
     pub directory: Arc<Directory>,
     /// The process's metrics.
     pub metrics: Metrics,
+    /// The cluster is not healthy before they have run.
+    pub init_scripts: Arc<InitScripts>,
 }
 
 /// A region in `GET /regions`.
@@ -81,6 +84,11 @@ impl StatusPages {
         Router::new().route("/regions", get(regions))
     }
 
+    /// Whether every region has a leader and its keys of the seed.
+    pub async fn are_regions_ready(&self) -> bool {
+        self.regions().await.iter().all(|it| it.seeded)
+    }
+
     async fn health(&self) -> Response {
         let regions = self.regions().await;
         let those = |are: fn(&RegionStatus) -> bool| -> Vec<String> {
@@ -95,6 +103,7 @@ impl StatusPages {
         ) {
             (false, _) => "no leader",
             (true, false) => "no seed yet",
+            (true, true) if !self.init_scripts.are_completed() => "init scripts are running",
             (true, true) => "ok",
         };
         let code = match status {

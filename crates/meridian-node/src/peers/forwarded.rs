@@ -122,6 +122,9 @@ pub fn decode(
 }
 
 fn decode_error(error: ForwardError) -> CallError {
+    if let Some(status) = error.status_code.and_then(|it| it.try_into().ok()) {
+        return CallError::injected(&error.code, status);
+    }
     match ErrorCode::from_name(&error.code) {
         Some(code) => CallError::Kms(KmsError {
             code,
@@ -144,6 +147,14 @@ pub fn encode(answer: Result<Bytes, CallError>, applied_index: u64) -> ForwardRe
             definite: true,
             ..Default::default()
         }),
+        Err(CallError::Injected { code, status }) => {
+            forward_response::Result::Error(ForwardError {
+                code: code.to_owned(),
+                status_code: Some(status.into()),
+                definite: true,
+                ..Default::default()
+            })
+        }
         Err(error) => forward_response::Result::Error(ForwardError {
             // This is no AWS error, so there is no code. The calling node makes its own error from
             // the other fields.

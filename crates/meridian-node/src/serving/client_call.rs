@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use meridian_chaos::Staleness;
 use meridian_crypto::{ImportToken, OsEntropy, WrappingKey, WrappingKeySpec};
+use meridian_emulators::localstack::custom_key;
 use meridian_iam::Identity;
 use meridian_kms::identity::Known;
 use meridian_kms::{
@@ -126,7 +127,14 @@ impl<'a> ClientCall<'a> {
         let heard = core.heard(region);
         let identity = core.identity(&heard, self.caller);
         let known = (core.known(&heard), identity.as_ref());
+        let without_material = custom_key::without_material(self.request);
         let mut cx = self.context(region, known, answers, &mut entropy);
+        if self.operator.is_none()
+            && let Some(chosen) = custom_key::chosen(self.request, cx.entropy)?
+        {
+            cx.chosen = Some(chosen);
+            cx.request = without_material.as_ref().unwrap_or(self.request);
+        }
         cx.effects.spread_grants = grants;
         cx.wrapping.unwrap = &unwrap;
         let plan = region.plan(&mut cx)?;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use meridian_api::{Authentication, Throttle};
+use meridian_emulators::local_kms::{Placement, read_any_seed};
 use meridian_iam::Directory;
 use meridian_kms::AccountId;
 use meridian_kms::identity::Account;
@@ -47,6 +48,7 @@ impl Access {
     /// The file cannot be read or is wrong, or the factor is not more than 0.
     pub fn read(
         seed_file: Option<&Path>,
+        placement: &Placement<'_>,
         throttle: Option<f64>,
     ) -> anyhow::Result<(Access, Option<Seed>)> {
         if let Some(factor) = throttle {
@@ -55,7 +57,7 @@ impl Access {
                 "the factor for request quotas must be greater than 0, not {factor}"
             );
         }
-        let seed = seed_file.map(read_seed).transpose()?;
+        let seed = seed_file.map(|it| read_seed(it, placement)).transpose()?;
         let principals = match &seed {
             Some(seed) => Principals {
                 directory: Arc::new(seed.directory()?),
@@ -77,13 +79,13 @@ impl Access {
     }
 }
 
-/// Reads a seed.
+/// Reads a seed in Meridian's format or in that of local-kms.
 ///
 /// # Errors
 /// The file cannot be read or is wrong.
-pub fn read_seed(file: &Path) -> anyhow::Result<Seed> {
+pub fn read_seed(file: &Path, placement: &Placement<'_>) -> anyhow::Result<Seed> {
     let text = std::fs::read_to_string(file)
         .map(Zeroizing::new)
         .with_context(|| format!("reading the seed {}", file.display()))?;
-    meridian_scenario::seed::read(&text).with_context(|| format!("in the seed {}", file.display()))
+    read_any_seed(&text, placement).with_context(|| format!("in the seed {}", file.display()))
 }

@@ -29,6 +29,7 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 18] = [
             "POST /chaos/faults",
             "POST /_localstack/chaos/faults",
             "PATCH /_localstack/chaos/faults",
+            "POST /_localstack/chaos/effects",
         ],
     ),
     (
@@ -39,7 +40,16 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 18] = [
     ("ClearFaults", INJECT_FAULT, &["DELETE /chaos/faults"]),
     ("SetProfile", INJECT_FAULT, &["PUT /chaos/profile/"]),
     ("AdvanceClock", ADVANCE_CLOCK, &["POST /clock/advance"]),
-    ("Reset", INJECT_FAULT, &["POST /reset"]),
+    (
+        "Reset",
+        INJECT_FAULT,
+        &[
+            "POST /reset",
+            "POST /moto-api/reset",
+            "POST /_localstack/state/reset",
+            "POST /_localstack/state/kms/reset",
+        ],
+    ),
     ("SaveSnapshot", SAVE_SNAPSHOT, &["POST /snapshot"]),
     ("GetVerdict", READ_HISTORY, &["POST /chaos/verdict"]),
     (
@@ -55,7 +65,11 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 18] = [
     (
         "ListFaults",
         LOOK,
-        &["GET /chaos/faults", "GET /_localstack/chaos/faults"],
+        &[
+            "GET /chaos/faults",
+            "GET /_localstack/chaos/faults",
+            "GET /_localstack/chaos/effects",
+        ],
     ),
     ("ListReplays", LOOK, &["GET /replays", "GET /playing"]),
     ("PlayReplay", INJECT_FAULT, &["POST /replays/"]),

@@ -8,6 +8,7 @@ pub mod bystander;
 pub mod client_ports;
 pub mod cluster_secrets;
 pub mod config;
+pub mod emulator_backend;
 pub mod founding;
 pub mod generation;
 pub mod initial_state;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use meridian_api::{Administration, Arrivals, Cluster, Front, Port, Scope};
+use meridian_api::{Administration, Arrivals, Cluster, Front, FrontOptions, Port, Scope};
+use meridian_emulators::localstack::custom_key;
 use meridian_proto::v1::audit_log_server::AuditLogServer;
 use meridian_proto::v1::chaos_server::ChaosServer;
 use tokio::net::TcpListener;
@@ -16,10 +17,10 @@ use crate::events::event_stream::EventStream;
 use crate::events::observing::Watcher;
 use crate::faults::chaos_http::ChaosPages;
 use crate::faults::chaos_service::ChaosService;
-use crate::faults::localstack_http::LocalstackPages;
 use crate::pages::status::StatusPages;
 use crate::pages::{clock, console, lifecycle, replays};
 use crate::start::administration;
+use crate::start::emulator_backend::EmulatorBackend;
 use crate::start::process::Process;
 
 impl Process {
@@ -27,10 +28,20 @@ impl Process {
     pub fn port(&self, cluster: Arc<dyn Cluster>, scope: Scope, allow_chaos: bool) -> Port {
         let chaos = self.chaos(allow_chaos);
         let chaos_pages = ChaosPages(chaos.clone()).router();
-        let chaos_pages = chaos_pages.merge(LocalstackPages(chaos.clone()).router());
         let pages = StatusPages {
             directory: self.directory.clone(),
             metrics: self.metrics.clone(),
+            init_scripts: self.init_scripts.clone(),
+        };
+        let emulators = meridian_emulators::Routes {
+            backend: Arc::new(EmulatorBackend {
+                chaos: chaos.clone(),
+                status: pages.clone(),
+                lifecycle: self.lifecycle.clone(),
+            }),
+            others: self.others.clone(),
+            init_scripts: self.init_scripts.clone(),
+            chaos_rules: self.chaos_rules.clone(),
         };
         let events = EventStream {
             here: self.recent_events.clone(),
@@ -46,6 +57,7 @@ impl Process {
         };
         let mut pages_for_all = pages
             .for_monitoring()
+            .merge(emulators.for_monitoring())
             .merge(console::router(events.clone()));
         let add_fault = {
             let chaos = chaos.clone();
@@ -54,8 +66,12 @@ impl Process {
         let routes = pages
             .for_clients()
             .merge(chaos_pages)
+            .merge(emulators.for_administration())
             .merge(clock::router(chaos.clone()))
-            .merge(lifecycle::router(self.lifecycle.clone()))
+            .merge(lifecycle::router(
+                self.lifecycle.clone(),
+                self.others.clone(),
+            ))
             .merge(events.router())
             .route("/meridian.v1.Chaos/AddFault", add_fault)
             .route_service("/meridian.v1.Chaos/{*method}", ChaosServer::new(chaos))
@@ -86,6 +102,11 @@ impl Process {
             }),
             auditor: self.audit.clone().map(|it| it as _),
             is_recorded: self.recorder().is_some(),
+            options: FrontOptions {
+                default_account: self.default_account,
+                accepts_unsigned: true,
+                without_secrets: custom_key::without_material,
+            },
         }
         .port(administration, pages_for_all)
         .with_others(self.others.clone())

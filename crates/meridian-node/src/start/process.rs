@@ -5,7 +5,9 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use anyhow::Context as _;
 use meridian_api::{Crowd, OtherServices};
-use meridian_kms::RegionName;
+use meridian_emulators::local_kms::Placement;
+use meridian_emulators::localstack::{ChaosRules, InitScripts};
+use meridian_kms::{AccountId, RegionName};
 use meridian_raft::StateStore;
 use meridian_tls::ServerTls;
 
@@ -46,6 +48,8 @@ pub struct Process {
     pub metrics: Metrics,
     /// The faults that the nodes obey.
     pub faults: ActiveFaults,
+    /// Those that came as rules of LocalStack's chaos API.
+    pub chaos_rules: Arc<ChaosRules>,
     /// What has happened lately.
     pub recent_events: Arc<RecentEvents>,
     /// What a reset replaces.
@@ -64,6 +68,10 @@ pub struct Process {
     pub tls: Option<ServerTls>,
     /// Get what is not for KMS.
     pub others: Option<OtherServices>,
+    /// The account of callers whose credentials name none.
+    pub default_account: AccountId,
+    /// The scripts that the program runs once the cluster is ready.
+    pub init_scripts: Arc<InitScripts>,
     /// Real troubles to play.
     pub replays: Option<Arc<dyn Replays>>,
 }
@@ -89,6 +97,10 @@ pub struct ProcessSettings {
     pub tls: Option<ServerTls>,
     /// Get what is not for KMS.
     pub others: Option<OtherServices>,
+    /// The account of callers whose credentials name none.
+    pub default_account: AccountId,
+    /// The scripts that the program runs once the cluster is ready.
+    pub init_scripts: Arc<InitScripts>,
     /// Real troubles to play.
     pub replays: Option<Arc<dyn Replays>>,
 }
@@ -100,7 +112,14 @@ impl Process {
     /// A file cannot be read or written.
     pub fn new(nodes: &[NodeConfig], settings: ProcessSettings) -> anyhow::Result<Process> {
         let node = nodes.first().context("a process needs at least one node")?;
-        let (access, seed) = Access::read(node.seed_file.as_deref(), node.throttle)?;
+        let placement = Placement {
+            account: settings.default_account,
+            region: settings
+                .regions
+                .first()
+                .map_or(&node.region, |it| &it.region),
+        };
+        let (access, seed) = Access::read(node.seed_file.as_deref(), &placement, node.throttle)?;
         if !node.public && !access.is_enforced() {
             let open = nodes.iter().find_map(NodeConfig::reachable_port);
             if let Some(address) = open {
@@ -126,6 +145,7 @@ impl Process {
             long_plans: LongPlans::new(),
             crowd,
             faults,
+            chaos_rules: Arc::default(),
             recent_events: Arc::default(),
             generation,
             lifecycle: Arc::default(),
@@ -142,6 +162,8 @@ impl Process {
                 .transpose()?,
             tls: settings.tls,
             others: settings.others,
+            default_account: settings.default_account,
+            init_scripts: settings.init_scripts,
             replays: settings.replays,
         })
     }

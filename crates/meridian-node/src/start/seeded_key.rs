@@ -12,7 +12,10 @@ use meridian_crypto::KeySpec;
 use meridian_kms::{
     AccountId, Change, Chosen, Grant, Key, KeyRef, Region, RegionName, Request, Response,
 };
-use meridian_proto::v1::{CreateAliasRequest, ImportKeyMaterialRequest};
+use meridian_proto::v1::{
+    CreateAliasRequest, EnableKeyRotationRequest, ImportKeyMaterialRequest,
+    RotateKeyOnDemandRequest,
+};
 use meridian_scenario::call::ImportType;
 use meridian_scenario::import;
 use meridian_scenario::seed::{Seed, SeededKey, SeededMaterial};
@@ -69,6 +72,7 @@ impl Putting<'_> {
             self.import(material).await?;
         }
         if is_primary {
+            self.rotate().await?;
             self.replicate().await?;
             self.grant().await?;
         }
@@ -172,6 +176,39 @@ impl Putting<'_> {
         };
         let imported = operator::call(self.node, self.account, request, &chosen).await;
         imported.with_context(what)?;
+        Ok(())
+    }
+
+    async fn rotate(&self) -> anyhow::Result<()> {
+        let (id, vault) = (self.key.id, &self.node.core().vault);
+        let key_id = Some(id.to_string());
+        for material in &self.key.rotated_to {
+            let key = self.until(|it| it.shared.rotation.is_none()).await?;
+            let read = self.key.read(material).context("material was checked")?;
+            let ids = vault.possible_material_ids(&id, &read);
+            if ids.iter().any(|it| key.shared.material(it).is_some()) {
+                continue;
+            }
+            let request = Request::RotateKeyOnDemand(RotateKeyOnDemandRequest {
+                key_id: key_id.clone(),
+            });
+            let chosen = || {
+                let material = self.key.read(material);
+                Some(Chosen { id, material })
+            };
+            let rotated = operator::call(self.node, self.account, request, &chosen).await;
+            rotated.context("rotating it")?;
+            self.until(|it| it.shared.rotation.is_none()).await?;
+        }
+        let is_disabled = || self.found().is_some_and(|it| it.shared.automatic.is_none());
+        if self.key.rotates_automatically && is_disabled() {
+            let request = Request::EnableKeyRotation(EnableKeyRotationRequest {
+                key_id,
+                ..Default::default()
+            });
+            self.call(request, || "enabling its rotation".into())
+                .await?;
+        }
         Ok(())
     }
 

@@ -100,6 +100,8 @@ impl RunningNodes {
                 record: None,
                 tls: config.tls.as_ref().map(TlsFiles::read).transpose()?,
                 others: None,
+                default_account: Default::default(),
+                init_scripts: Arc::default(),
                 replays: None,
             };
             let process = Process::new(std::slice::from_ref(&config), settings)?;

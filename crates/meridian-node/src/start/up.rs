@@ -101,6 +101,8 @@ impl RunningCluster {
             record: options.record.clone(),
             tls: options.tls.clone(),
             others: options.others.clone(),
+            default_account: options.default_account,
+            init_scripts: options.init_scripts.clone(),
             replays: options.replays.clone(),
         };
         let process = Process::new(&configs, settings)?;

@@ -8,8 +8,10 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use meridian_api::OtherServices;
 use meridian_chaos::Profile;
-use meridian_kms::RegionName;
-use meridian_scenario::seed::Authorization;
+use meridian_emulators::local_kms::Placement;
+use meridian_emulators::localstack::InitScripts;
+use meridian_kms::{AccountId, RegionName};
+use meridian_scenario::seed::{Authorization, Seed};
 use meridian_tls::ServerTls;
 
 use crate::audit::audit_log::AuditFiles;
@@ -25,6 +27,8 @@ use crate::start::config::{
 use crate::start::ownership::{refuse_left_out, regions_in};
 use crate::start::places::NodePlace;
 use crate::start::secrets::{cluster_secret_file, root_key_file};
+
+const NO_REGION: &str = "a cluster needs at least one region";
 
 /// What to start.
 #[derive(Clone)]
@@ -64,6 +68,10 @@ pub struct UpOptions {
     pub tls: Option<ServerTls>,
     /// Get what is not for KMS.
     pub others: Option<OtherServices>,
+    /// The account of callers whose credentials name none.
+    pub default_account: AccountId,
+    /// The scripts that the program runs once the cluster is ready.
+    pub init_scripts: Arc<InitScripts>,
     /// Real troubles that the console can play.
     pub replays: Option<Arc<dyn Replays>>,
 }
@@ -89,8 +97,25 @@ impl UpOptions {
             attestation_root_file: None,
             tls: None,
             others: None,
+            default_account: AccountId::default(),
+            init_scripts: Arc::default(),
             replays: None,
         }
+    }
+
+    /// Reads the seed file, if there is one.
+    ///
+    /// # Errors
+    /// The file cannot be read or is invalid, or there is no region.
+    pub fn read_seed(&self) -> anyhow::Result<Option<Seed>> {
+        let Some(file) = &self.seed else {
+            return Ok(None);
+        };
+        let placement = Placement {
+            account: self.default_account,
+            region: self.regions.first().context(NO_REGION)?,
+        };
+        read_seed(file, &placement).map(Some)
     }
 
     /// Adds the regions of a snapshot to start from, which may be that of an interrupted reset.
@@ -110,7 +135,7 @@ impl UpOptions {
             );
         }
         if snapshot.is_enforced {
-            let seed = self.seed.as_deref().map(read_seed).transpose()?;
+            let seed = self.read_seed()?;
             ensure!(
                 seed.is_some_and(|it| matches!(it.authorization, Authorization::Enforced)),
                 "the saved cluster enforced authorization, and a snapshot does not hold the users \
@@ -129,15 +154,17 @@ impl UpOptions {
             let founded: Vec<_> = there.filter(|it| !self.regions.contains(it)).collect();
             self.regions.extend(founded);
         }
-        if let (Some(seed), true) = (&self.seed, self.founds_regions) {
-            for key in read_seed(seed)?.keys {
+        if self.founds_regions
+            && let Some(seed) = self.read_seed()?
+        {
+            for key in seed.keys {
                 let named = key.replicas.into_iter().chain([key.region]);
                 let others: Vec<_> = named.filter(|it| !self.regions.contains(it)).collect();
                 self.regions.extend(others);
             }
         }
         let regions = &self.regions;
-        ensure!(!regions.is_empty(), "a cluster needs at least one region");
+        ensure!(!regions.is_empty(), NO_REGION);
         ensure!(
             self.nodes_per_region > 0,
             "a region needs at least one node"

@@ -58,6 +58,13 @@ pub struct SeededKey {
     /// one, and the second waits for a rotation.
     #[serde(default)]
     pub materials: Vec<SeededMaterial>,
+    /// The materials that an `AWS_KMS` key is rotated to, one after the other. Only a converted
+    /// seed of another emulator has any.
+    #[serde(skip)]
+    pub rotated_to: Vec<SeededMaterial>,
+    /// Whether automatic rotation is enabled; likewise.
+    #[serde(skip)]
+    pub rotates_automatically: bool,
     /// Grants in the primary's region.
     #[serde(default)]
     pub grants: Vec<SeededGrant>,
@@ -143,6 +150,14 @@ impl SeededKey {
 }
 
 impl SeededMaterial {
+    /// These bytes, in every region of the key.
+    pub fn from_bytes(bytes: &[u8]) -> SeededMaterial {
+        SeededMaterial {
+            bytes: SecretText::new(STANDARD.encode(bytes)),
+            regions: None,
+        }
+    }
+
     /// The bytes; nothing if they are not in base64.
     pub fn decode(&self) -> Option<Zeroizing<Vec<u8>>> {
         STANDARD

@@ -24,6 +24,16 @@ pub enum SeedError {
 }
 
 impl SeedError {
+    /// The error of the YAML parser, without the values that it quotes.
+    pub fn from_yaml(error: &serde_saphyr::Error) -> SeedError {
+        let place = error.location().unwrap_or(serde_saphyr::Location::UNKNOWN);
+        SeedError::Shape {
+            line: place.line().max(1),
+            column: place.column().max(1),
+            what: shown(error),
+        }
+    }
+
     pub(crate) fn meaning(what: impl Into<String>) -> SeedError {
         SeedError::Meaning(what.into())
     }
@@ -34,14 +44,7 @@ impl SeedError {
 /// # Errors
 /// The first mistake.
 pub fn read(text: &str) -> Result<Seed, SeedError> {
-    let seed: Seed = serde_saphyr::from_str(text).map_err(|error| {
-        let place = error.location().unwrap_or(serde_saphyr::Location::UNKNOWN);
-        SeedError::Shape {
-            line: place.line().max(1),
-            column: place.column().max(1),
-            what: shown(&error),
-        }
-    })?;
+    let seed: Seed = serde_saphyr::from_str(text).map_err(|it| SeedError::from_yaml(&it))?;
     if seed.version != VERSION {
         let version = seed.version;
         return Err(SeedError::Meaning(format!(

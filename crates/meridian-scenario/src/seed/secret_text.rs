@@ -10,6 +10,10 @@ use zeroize::Zeroizing;
 pub struct SecretText(Zeroizing<String>);
 
 impl SecretText {
+    pub(crate) fn new(text: String) -> SecretText {
+        SecretText(Zeroizing::new(text))
+    }
+
     /// The text.
     pub fn as_str(&self) -> &str {
         &self.0
@@ -23,7 +27,7 @@ impl SecretText {
 
 impl<'de> Deserialize<'de> for SecretText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<SecretText, D::Error> {
-        String::deserialize(deserializer).map(|text| SecretText(Zeroizing::new(text)))
+        String::deserialize(deserializer).map(SecretText::new)
     }
 }
 

@@ -18,6 +18,11 @@ pub async fn run(args: ResetArgs) -> anyhow::Result<()> {
     let answer = args.client.connect().await?.post("/reset").await?;
     let answer: Value = serde_json::from_slice(&answer).context("reading the answer")?;
     console.say("the cluster is reset");
+    match (&answer["others_reset"], answer["others_error"].as_str()) {
+        (_, Some(why)) => console.say(format!("the other services are not: {why}")),
+        (Value::Bool(true), _) => console.say("the other services are reset, too"),
+        _ => {}
+    }
     console.document(&answer);
     Ok(())
 }

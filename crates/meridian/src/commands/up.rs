@@ -1,6 +1,8 @@
 //! `meridian up`: a whole cluster in this process, and how to talk to it.
 
+mod init;
 mod introduction;
+mod listen;
 mod tls;
 
 use std::io::ErrorKind;
@@ -13,13 +15,17 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser};
 use meridian_chaos::Profile;
-use meridian_kms::RegionName;
+use meridian_emulators::localstack::{InitScripts, READY_LINE};
+use meridian_emulators::{Emulator, Settings};
+use meridian_kms::{AccountId, RegionName};
 use meridian_node::{
     AuditFiles, OpenToAnybody, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings,
 };
 
-use crate::cli::{DEFAULT_REGIONS, OutputFormat, listen_address, plain_url};
+use crate::cli::{DEFAULT_REGIONS, OutputFormat, account_id, plain_url};
+use crate::commands::up::init::OnFailure;
 use crate::commands::up::introduction::{addresses, introduce};
+pub use crate::commands::up::listen::ListenArgs;
 use crate::commands::up::tls::TlsArgs;
 use crate::console::{Console, bad, good};
 use crate::failure::{Interrupted, advice};
@@ -42,6 +48,7 @@ pub struct UpArgs {
         value_name = "DIR",
         default_value = DEFAULT_DATA_DIR,
         default_value_if("from", ArgPredicate::IsPresent, None),
+        default_value_if("emulate", ArgPredicate::IsPresent, None),
         env = "MERIDIAN_DATA_DIR"
     )]
     data_dir: Option<PathBuf>,
@@ -66,7 +73,8 @@ pub struct UpArgs {
         value_name = "REGION,...",
         value_delimiter = ',',
         default_values = DEFAULT_REGIONS,
-        default_value_if("from", ArgPredicate::IsPresent, None)
+        default_value_if("from", ArgPredicate::IsPresent, None),
+        default_value_if("emulate", ArgPredicate::IsPresent, None)
     )]
     regions: Vec<RegionName>,
     /// Have no other regions than these. Each region costs some memory, and is there again at the next
@@ -76,16 +84,8 @@ pub struct UpArgs {
     /// Number of nodes in each region, usually 1, 3 or 5
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=9))]
     nodes_per_region: u64,
-    /// Address of the front door, which serves every region, or only its port on 127.0.0.1. Regions
-    /// and nodes also have ports of their own, which move with this one; port 0 picks free ones
-    #[arg(
-        long,
-        value_name = "ADDR",
-        default_value = "127.0.0.1:4599",
-        env = "MERIDIAN_LISTEN",
-        value_parser = listen_address
-    )]
-    listen: SocketAddr,
+    #[command(flatten)]
+    listen: ListenArgs,
     /// Let anybody call who reaches an address that is not on loopback; a seed that enforces
     /// authorization makes this needless
     #[arg(long)]
@@ -95,9 +95,17 @@ pub struct UpArgs {
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
     /// Start with the accounts, users and keys in this file, which deploy/seed.schema.json
-    /// describes; keys that exist already stay as they are
+    /// describes, or in a seed.yaml of local-kms; keys that exist already stay as they are
     #[arg(long, alias = "seed", value_name = "FILE")]
     seed_file: Option<PathBuf>,
+    /// Run this script, or the .sh and .py files in this directory, before reporting that the
+    /// cluster is ready. They get its endpoint and test credentials. Repeat this for more
+    #[arg(long, value_name = "PATH")]
+    init: Vec<PathBuf>,
+    /// Account of callers whose access key ID is not an account ID; moto's is 123456789012
+    /// [default: 000000000000]
+    #[arg(long, value_name = "ID", value_parser = account_id)]
+    default_account: Option<AccountId>,
     /// Start with the delays and faults of this profile, and return to it at each reset
     #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(Profile::ALL.map(Profile::name)))]
     profile: Option<String>,
@@ -135,7 +143,7 @@ pub struct UpArgs {
     tls: TlsArgs,
     /// Pass calls for other services of AWS on to this URL, such as http://127.0.0.1:4566, so that
     /// an application has one endpoint for all
-    #[arg(long, value_name = "URL", value_parser = plain_url)]
+    #[arg(long, value_name = "URL", env = "MERIDIAN_OTHERS", value_parser = plain_url)]
     others: Option<http::Uri>,
     /// Format of standard output; `json` prints the addresses on one line once the cluster is ready
     #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
@@ -154,6 +162,18 @@ fn xks_proxy(text: &str) -> Result<(String, String), String> {
 
 pub async fn run(args: UpArgs) -> anyhow::Result<()> {
     let console = Console::new(args.output);
+    let listen = args.listen.address()?;
+    let emulator = args.listen.emulate.map(Emulator::settings);
+    let emulator: Settings = emulator.transpose()?.unwrap_or_default();
+    let regions = match args.regions.is_empty() && args.from.is_none() {
+        true => default_regions(emulator.region)?,
+        false => args.regions,
+    };
+    let (init_paths, on_failure) = match args.init.is_empty() {
+        true => (emulator.init_directories, OnFailure::Continue),
+        false => (args.init, OnFailure::Stop),
+    };
+    let init_scripts = Arc::new(InitScripts::find(&init_paths)?);
     let from = match &args.from {
         Some(file) => {
             let beside_data = args
@@ -170,13 +190,13 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
     let gallery = Arc::<Gallery>::default();
     let options = UpOptions {
         data_dir: data_dir.clone(),
-        regions: args.regions,
+        regions,
         founds_regions: !args.only,
         nodes_per_region: args.nodes_per_region,
-        listen: args.listen,
+        listen,
         public: args.public,
         record: args.record.clone(),
-        seed: args.seed_file,
+        seed: args.seed_file.or(emulator.seed_file),
         from,
         allow_reset: args.allow_reset,
         profile: args.profile.as_deref().and_then(Profile::from_name),
@@ -193,11 +213,13 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         attestation_root_file: args.attestation_root,
         tls: tls.as_ref().map(|tls| tls.server.clone()),
         others: args.others.clone().map(OtherServices::at),
+        default_account: args.default_account.unwrap_or(emulator.account),
+        init_scripts: init_scripts.clone(),
         replays: Some(gallery.clone()),
     };
     let cluster = RunningCluster::start(options)
         .await
-        .map_err(|error| advise(error, args.listen, data_dir.as_deref()))?;
+        .map_err(|error| advise(error, listen, data_dir.as_deref()))?;
     let kept = match &data_dir {
         Some(dir) => format!("keeps its data in {}", dir.display()),
         None => "keeps its data in memory until it stops".to_owned(),
@@ -215,13 +237,14 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         match cluster.wait_until_healthy(HEALTHY_WITHIN).await {
             Ok(()) => {
                 say_seeded(console, cluster.wait_until_seeded().await?);
+                init::run_all(console, &init_scripts, &cluster, on_failure).await?;
                 gallery.opens(&cluster).await?;
                 if args.open {
                     open_in_browser(console, &page);
                 }
                 console.event(&addresses(&cluster, tls.as_ref(), args.others.is_some()));
                 console.say(format!(
-                    "{} every region has a leader. Ctrl-C stops the cluster.",
+                    "{} every region has a leader. Ctrl-C stops the cluster.\n{READY_LINE}",
                     good("ready:")
                 ));
             }
@@ -250,8 +273,20 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
     }
 }
 
+/// The usual regions, after the one that an emulator has by default.
+fn default_regions(first: Option<RegionName>) -> anyhow::Result<Vec<RegionName>> {
+    let mut regions = Vec::from_iter(first);
+    for name in DEFAULT_REGIONS {
+        let region = name.parse()?;
+        if !regions.contains(&region) {
+            regions.push(region);
+        }
+    }
+    Ok(regions)
+}
+
 /// The address by which a browser on this machine gets to a port.
-fn reached(mut address: SocketAddr) -> SocketAddr {
+pub fn reached(mut address: SocketAddr) -> SocketAddr {
     if address.ip().is_unspecified() {
         address.set_ip(Ipv4Addr::LOCALHOST.into());
     }

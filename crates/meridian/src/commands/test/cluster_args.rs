@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use meridian_harness::app::AppOptions;
 use meridian_harness::{ClusterOptions, Target};
-use meridian_kms::RegionName;
+use meridian_kms::{AccountId, RegionName};
 
-use crate::cli::{listen_address, plain_url};
+use crate::cli::{account_id, listen_address, plain_url};
 use crate::commands::up::DEFAULT_DATA_DIR;
 use crate::shell::CommandLine;
 
@@ -38,6 +38,10 @@ pub struct ClusterArgs {
     /// Forward calls for other AWS services to this URL; without it they are refused
     #[arg(long, value_name = "URL", value_parser = plain_url)]
     others: Option<http::Uri>,
+    /// Account of callers whose access key ID is not an account ID; moto's is 123456789012
+    /// [default: 000000000000]
+    #[arg(long, value_name = "ID", value_parser = account_id)]
+    default_account: Option<AccountId>,
     /// Redirect AWS's own KMS, STS and IAM hosts through an HTTPS proxy, for an application that
     /// ignores AWS_ENDPOINT_URL_KMS; other AWS hosts are refused
     #[arg(long)]
@@ -69,6 +73,7 @@ impl ClusterArgs {
             listen: self.listen,
             public: self.public,
             others: self.others.clone(),
+            default_account: self.default_account.unwrap_or_default(),
             history: None,
         }))
     }
@@ -95,6 +100,8 @@ impl ClusterArgs {
         line.option("--listen", self.listen.map(|it| it.to_string()));
         line.switch("--public", self.public);
         line.option("--others", self.others.as_ref().map(ToString::to_string));
+        let account = self.default_account.map(|it| it.to_string());
+        line.option("--default-account", account);
         line.switch("--as-aws", self.as_aws);
         line.switch("--real-aws", self.real_aws);
         line.option(

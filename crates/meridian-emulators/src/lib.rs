@@ -1,0 +1,72 @@
+//! Lets Meridian take the place of LocalStack, moto or local-kms.
+//!
+//! Everything here translates their routes, tags, files and settings into Meridian's own. The rules
+//! about keys know nothing of it. `docs/guide/migrating.md` is the manual.
+
+pub mod local_kms;
+pub mod localstack;
+pub mod reset;
+mod settings;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use axum::Router;
+use meridian_api::{AdminError, OtherServices};
+use meridian_proto::v1::Fault;
+
+pub use settings::{Emulator, Settings};
+
+/// The cluster behind the routes of this crate.
+#[async_trait]
+pub trait Backend: Send + Sync {
+    /// The regions that run now.
+    fn regions(&self) -> Vec<String>;
+
+    /// Whether this region runs, or would start on first use.
+    fn can_have_region(&self, name: &str) -> bool;
+
+    /// Whether any request for KMS has been answered.
+    fn has_served_requests(&self) -> bool;
+
+    /// Whether every region has a leader and its seeded keys.
+    async fn is_healthy(&self) -> bool;
+
+    /// The active faults.
+    fn faults(&self) -> Vec<Fault>;
+
+    async fn add_fault(&self, fault: Fault) -> Result<(), AdminError>;
+
+    async fn remove_fault(&self, id: &str) -> Result<(), AdminError>;
+
+    /// Returns the cluster to its seed.
+    async fn reset(&self) -> Result<(), AdminError>;
+}
+
+/// What the routes of all ports of a process share.
+#[derive(Clone)]
+pub struct Routes {
+    pub backend: Arc<dyn Backend>,
+    /// The emulator that serves the other AWS services.
+    pub others: Option<OtherServices>,
+    pub init_scripts: Arc<localstack::InitScripts>,
+    pub chaos_rules: Arc<localstack::ChaosRules>,
+}
+
+impl Routes {
+    /// Health and progress, which anybody may read. With another emulator, that one answers them.
+    pub fn for_monitoring(&self) -> Router {
+        match self.others {
+            Some(_) => Router::new(),
+            None => localstack::status::router()
+                .route("/moto-api/", axum::routing::get("Meridian\n"))
+                .with_state(self.clone()),
+        }
+    }
+
+    /// Faults and resets, which need a right where authorization is enforced.
+    pub fn for_administration(&self) -> Router {
+        let routes = localstack::chaos::router().merge(reset::router());
+        routes.with_state(self.clone())
+    }
+}

@@ -1,0 +1,103 @@
+//! The defaults of each emulator, and the environment variables by which its users change them.
+
+use std::fmt::Display;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use anyhow::anyhow;
+use meridian_kms::{AccountId, RegionName};
+
+/// The second one is that of LocalStack before 2.0.
+const INIT_DIRECTORIES: [&str; 2] = [
+    "/etc/localstack/init/ready.d",
+    "/docker-entrypoint-initaws.d",
+];
+
+/// An emulator whose place Meridian can take.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Emulator {
+    Localstack,
+    Moto,
+    LocalKms,
+}
+
+/// What an emulator would start with here. The flags of `meridian up` take precedence.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Settings {
+    pub account: AccountId,
+    /// The region of seeded keys and of unsigned requests.
+    pub region: Option<RegionName>,
+    pub seed_file: Option<PathBuf>,
+    pub init_directories: Vec<PathBuf>,
+}
+
+impl Emulator {
+    pub const ALL: [Emulator; 3] = [Emulator::Localstack, Emulator::Moto, Emulator::LocalKms];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Emulator::Localstack => "localstack",
+            Emulator::Moto => "moto",
+            Emulator::LocalKms => "local-kms",
+        }
+    }
+
+    pub fn from_name(name: &str) -> Option<Emulator> {
+        Emulator::ALL.into_iter().find(|it| it.name() == name)
+    }
+
+    /// Its port, on the IP address in `MERIDIAN_HOST`.
+    ///
+    /// # Errors
+    /// A variable has an invalid value.
+    pub fn address(self) -> anyhow::Result<SocketAddr> {
+        let host: Option<IpAddr> = variable("MERIDIAN_HOST", "an IP address")?;
+        let port = match self {
+            Emulator::Localstack => 4566,
+            Emulator::Moto => variable("MOTO_PORT", "a port")?.unwrap_or(5000),
+            Emulator::LocalKms => variable("PORT", "a port")?.unwrap_or(8080),
+        };
+        Ok((host.unwrap_or(Ipv4Addr::LOCALHOST.into()), port).into())
+    }
+
+    /// # Errors
+    /// A variable has an invalid value.
+    pub fn settings(self) -> anyhow::Result<Settings> {
+        let existing = |path: &str| Some(PathBuf::from(path)).filter(|it| it.exists());
+        let account = |name, default: &str| {
+            let account = variable(name, "an account ID of 12 digits")?;
+            anyhow::Ok(account.unwrap_or(default.parse()?))
+        };
+        Ok(match self {
+            Emulator::Localstack => Settings {
+                init_directories: INIT_DIRECTORIES.into_iter().filter_map(existing).collect(),
+                ..Settings::default()
+            },
+            Emulator::Moto => Settings {
+                account: account("MOTO_ACCOUNT_ID", "123456789012")?,
+                ..Settings::default()
+            },
+            Emulator::LocalKms => {
+                let region = variable("KMS_REGION", "the name of a region")?;
+                let seed_file = variable("KMS_SEED_PATH", "a path")?;
+                Settings {
+                    account: account("KMS_ACCOUNT_ID", "111122223333")?,
+                    region: Some(region.unwrap_or("eu-west-2".parse()?)),
+                    seed_file: seed_file.or_else(|| existing("/init/seed.yaml")),
+                    init_directories: Vec::new(),
+                }
+            }
+        })
+    }
+}
+
+/// An empty variable counts as unset.
+fn variable<T: FromStr>(name: &str, expected: impl Display) -> anyhow::Result<Option<T>> {
+    let text = std::env::var(name).ok().filter(|it| !it.is_empty());
+    let parse = |text: String| {
+        let value = text.parse();
+        value.map_err(|_| anyhow!("{name} must be {expected}, not {text:?}"))
+    };
+    text.map(parse).transpose()
+}

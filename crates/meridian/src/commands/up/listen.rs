@@ -1,0 +1,42 @@
+//! The flags that decide where `meridian up` listens.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use meridian_emulators::Emulator;
+
+use crate::cli::listen_address;
+
+const DEFAULT_PORT: u16 = 4599;
+
+#[derive(Args)]
+pub struct ListenArgs {
+    /// Address of the front door, which serves every region, or only its port on 127.0.0.1. Regions
+    /// and nodes also have ports of their own, which move with this one; port 0 picks free ones
+    /// [default: 127.0.0.1:4599]
+    #[arg(long, value_name = "ADDR", env = "MERIDIAN_LISTEN", value_parser = listen_address)]
+    listen: Option<SocketAddr>,
+    /// Use the defaults and environment variables of this emulator: its port, account, seed file
+    /// and init scripts. The cluster is ephemeral unless you name a --data-dir
+    #[arg(
+        long,
+        value_name = "NAME",
+        env = "MERIDIAN_EMULATE",
+        value_parser = PossibleValuesParser::new(Emulator::ALL.map(Emulator::name))
+            .map(|name| Emulator::from_name(&name).expect("it is a possible value"))
+    )]
+    pub emulate: Option<Emulator>,
+}
+
+impl ListenArgs {
+    /// # Errors
+    /// An environment variable of the emulator has an invalid value.
+    pub fn address(&self) -> anyhow::Result<SocketAddr> {
+        match (self.listen, self.emulate) {
+            (Some(address), _) => Ok(address),
+            (None, Some(emulator)) => emulator.address(),
+            (None, None) => Ok((Ipv4Addr::LOCALHOST, DEFAULT_PORT).into()),
+        }
+    }
+}

@@ -136,6 +136,7 @@ LOCKED = pem(P256, PrivateFormat.PKCS8, BestAvailableEncryption(b"password"))
     [
         (old_layout(OLD).replace(key_id(1), key_id(1)[:-1]), 3, "KeyId must be a lowercase UUID"),
         (old_layout(OLD[:-2]), 4, "a backing key must be 64 hex digits"),
+        (old_layout(OLD).replace("    Backing", "\tBacking"), 4, "tab"),
         (old_layout(), 3, "needs BackingKeys"),
         (old_layout(*[OLD] * 27), 4, "this key can have 26"),
         (old_layout(OLD).replace("alias/carts", "carts"), 6, "AliasName must be alias/"),
@@ -171,7 +172,7 @@ def test_an_unsigned_request_is_for_the_first_region(tmp_path):
     ("variables", "place"),
     [
         ({}, "eu-west-2:111122223333"),
-        ({"KMS_REGION": "us-west-2", "KMS_ACCOUNT_ID": "999999999999"}, "us-west-2:999999999999"),
+        ({"KMS_REGION": "'us-west-2'", "KMS_ACCOUNT_ID": "999999999999"}, "us-west-2:999999999999"),
     ],
 )
 def test_emulate_reads_the_variables_of_local_kms(tmp_path, variables, place):

@@ -320,6 +320,15 @@ def test_the_cluster_is_not_ready_while_a_script_runs_and_stops_if_it_fails(tmp_
     assert b"Ready." not in cluster.printed
 
 
+@pytest.mark.parametrize(
+    ("name", "value"), [("GATEWAY_LISTEN", "0.0.0.0:{},:443"), ("EDGE_PORT", "{}")]
+)
+def test_the_variables_of_localstack_choose_the_port(stack, name, value):
+    variables = os.environ | {name: value.format(stack.port)}
+    command = [binary(), "health", "--emulate=localstack"]
+    eventually(lambda: subprocess.run(command, env=variables, check=False).returncode, 0)
+
+
 def test_a_missing_init_script_is_named(tmp_path):
     with pytest.raises(RuntimeError, match=r"reading the init script missing\.sh"):
         Cluster(tmp_path, (US,), 1, flags=("--init", "missing.sh")).start()

@@ -25,8 +25,14 @@ pub struct Placement<'a> {
 /// # Errors
 /// The first mistake.
 pub fn read_any_seed(text: &str, placement: &Placement<'_>) -> Result<Seed, SeedError> {
-    let members: BTreeMap<String, IgnoredAny> = serde_saphyr::from_str(text).unwrap_or_default();
-    let has = |name| members.contains_key(name);
+    let members: Option<BTreeMap<String, IgnoredAny>> = serde_saphyr::from_str(text).ok();
+    let has = |name: &str| match &members {
+        Some(members) => members.contains_key(name),
+        // Each reader would stop at the first member of the other, before the syntax error.
+        None => text
+            .lines()
+            .any(|it| it.trim_start_matches('\u{feff}').starts_with(name)),
+    };
     match (has("Keys") || has("Aliases")) && !has("version") {
         true => read(text, placement),
         false => seed::read(text),

@@ -1,6 +1,5 @@
 //! The defaults of each emulator, and the environment variables by which its users change them.
 
-use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -54,7 +53,7 @@ impl Emulator {
     pub fn address(self) -> anyhow::Result<SocketAddr> {
         let host: Option<IpAddr> = variable("MERIDIAN_HOST", "an IP address")?;
         let port = match self {
-            Emulator::Localstack => 4566,
+            Emulator::Localstack => localstack_port()?,
             Emulator::Moto => variable("MOTO_PORT", "a port")?.unwrap_or(5000),
             Emulator::LocalKms => variable("PORT", "a port")?.unwrap_or(8080),
         };
@@ -92,10 +91,23 @@ impl Emulator {
     }
 }
 
-/// An empty variable counts as unset.
-fn variable<T: FromStr>(name: &str, expected: impl Display) -> anyhow::Result<Option<T>> {
-    let text = std::env::var(name).ok().filter(|it| !it.is_empty());
-    let parse = |text: String| {
+/// `GATEWAY_LISTEN` is a list of `HOST:PORT`, and has replaced `EDGE_PORT`.
+fn localstack_port() -> anyhow::Result<u16> {
+    let addresses: String = variable("GATEWAY_LISTEN", "text")?.unwrap_or_default();
+    let first = addresses.split(',').next().unwrap_or_default().trim();
+    match first.rsplit_once(':') {
+        Some((_, port)) => port
+            .parse()
+            .map_err(|_| anyhow!("GATEWAY_LISTEN must begin with HOST:PORT, not {first:?}")),
+        None => Ok(variable("EDGE_PORT", "a port")?.unwrap_or(4566)),
+    }
+}
+
+/// An empty variable counts as unset. Compose keeps the quotes of `- NAME='value'`; they are removed.
+fn variable<T: FromStr>(name: &str, expected: &str) -> anyhow::Result<Option<T>> {
+    let text = std::env::var(name).unwrap_or_default();
+    let text = Some(text.trim_matches(['\'', '"'])).filter(|it| !it.is_empty());
+    let parse = |text: &str| {
         let value = text.parse();
         value.map_err(|_| anyhow!("{name} must be {expected}, not {text:?}"))
     };

@@ -209,6 +209,13 @@ def test_a_rule_chooses_code_and_status(stack, error, expected):
     stack.kms(US).list_keys()
 
 
+def test_the_chaos_command_takes_any_code_with_a_status(stack):
+    stack.command("chaos", "refuse", US, "SlowDown", "--status-code", "429")
+    assert failure(stack.kms(US).list_keys) == (429, "SlowDown")
+    error = {"statusCode": 429, "code": "SlowDown"}
+    assert send(stack, "GET", FAULTS) == [{"service": "kms", "region": US, "error": error}]
+
+
 def test_rules_are_listed_as_sent_and_the_first_match_decides(stack):
     rules = [
         {"service": "s3", "description": "no bucket"},

@@ -179,6 +179,19 @@ mod tests {
     }
 
     #[test]
+    fn an_injected_error_has_the_grpc_code_of_its_status() {
+        for (code, status, expected) in [
+            ("SlowDown", 429, Code::ResourceExhausted),
+            ("Internal: Error", 502, Code::Unavailable),
+            ("DisabledException", 400, Code::FailedPrecondition),
+        ] {
+            let status = grpc_status(&CallError::injected(code, status));
+            assert_eq!(status.code(), expected);
+            assert_eq!(status.get_details_error_info().unwrap().reason, code);
+        }
+    }
+
+    #[test]
     fn an_error_without_a_text_has_its_code_as_the_status_message() {
         let bare = KmsError::bare(ErrorCode::InvalidCiphertextException);
         assert_eq!(

@@ -187,3 +187,17 @@ pub fn not_leader() -> ForwardResponse {
         applied_index: 0,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_injected_error_keeps_its_code_and_status() {
+        for code in ["SlowDown", "ThrottlingException"] {
+            let error = CallError::injected(code, 429);
+            let forwarded = encode(Err(error.clone()), 0).result;
+            assert_eq!(decode(Operation::ListKeys, forwarded).err(), Some(error));
+        }
+    }
+}

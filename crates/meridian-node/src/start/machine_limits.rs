@@ -46,12 +46,12 @@ pub fn no_core_dumps() {
             false => Some(0),
         },
     };
-    let mut result = setrlimit(Resource::Core, none);
+    let result = setrlimit(Resource::Core, none);
     #[cfg(target_os = "linux")]
-    {
+    let result = {
         use rustix::process::{DumpableBehavior, set_dumpable_behavior};
-        result = result.and(set_dumpable_behavior(DumpableBehavior::NotDumpable));
-    }
+        result.and(set_dumpable_behavior(DumpableBehavior::NotDumpable))
+    };
     if let Err(error) = result {
         tracing::warn!(%error, "a crash may leave the memory of this process on a disk");
     }

@@ -7,6 +7,8 @@ import os
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
+from functools import cache
+from importlib import metadata
 from pathlib import Path
 from typing import Any
 
@@ -23,12 +25,23 @@ class ProgramNotFound(MeridianError):
 
 def program() -> str:
     """MERIDIAN_BIN, the program that came with this package, or the one in PATH."""
-    carried = Path(__file__).parent / "bin" / "meridian"
-    found = os.environ.get("MERIDIAN_BIN") or (str(carried) if carried.is_file() else None)
-    found = found or shutil.which("meridian")
+    found = os.environ.get("MERIDIAN_BIN") or _installed_program() or shutil.which("meridian")
     if not found:
         raise ProgramNotFound("no `meridian` program: put it into PATH, or name it in MERIDIAN_BIN")
     return found
+
+
+@cache
+def _installed_program() -> str | None:
+    """The script of this package. Its environment need not be activated."""
+    try:
+        recorded = [it for it in metadata.files("meridian-kms") or [] if it.name == "meridian"]
+    except metadata.PackageNotFoundError:
+        return None
+    # `pip install --target` moves scripts here after it has recorded them.
+    moved = Path(__file__).parents[1] / "bin" / "meridian"
+    paths = [moved, *(Path(it.locate()) for it in recorded)]
+    return next((str(it.resolve()) for it in paths if it.is_file()), None)
 
 
 def run_json(

@@ -132,7 +132,7 @@ def client_names(root: Path) -> Json:
     return {
         "python": sorted({name for text in python for name in python_names(text)}),
         "python exports": found(r'"(\w+)"[,\]]', "python/src/meridian_kms/__init__.py"),
-        "javascript": found(declared, "javascript/index.d.ts"),
+        "javascript": found(declared, "javascript/index.d.*ts"),
         "rust": found(r"^ *pub (?:fn|struct|enum|const|trait|type) (\w+)", "rust/src/*.rs"),
     }
 

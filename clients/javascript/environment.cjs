@@ -1,9 +1,12 @@
 // Points the application's own AWS clients at a cluster, and restores the environment later.
 
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { runJson } from './command.js'
+'use strict'
+
+const { mkdtempSync, rmSync } = require('node:fs')
+const { tmpdir } = require('node:os')
+const { join } = require('node:path')
+const { runJson } = require('./command.cjs')
+const { realProcess, shared } = require('./shared.cjs')
 
 /** @typedef {Record<string, string | undefined>} Variables `undefined` means unset. */
 
@@ -16,9 +19,6 @@ const FOR_KMS =
  */
 const overrides = []
 
-/** @type {string | undefined} */
-let directory
-
 /**
  * @param {Variables} target
  * @param {string} name
@@ -30,7 +30,7 @@ function assign(target, name, value) {
 }
 
 /** The environment without what this package has changed in it. */
-export function userEnvironment() {
+function userEnvironment() {
   const environment = { ...process.env }
   for (const { values, previous } of overrides.toReversed()) {
     for (const [name, value] of Object.entries(values)) {
@@ -41,7 +41,7 @@ export function userEnvironment() {
 }
 
 /** The credentials of the environment, unless this package has put them there. */
-export function userCredentials() {
+function userCredentials() {
   const user = userEnvironment()
   const source = user.AWS_ACCESS_KEY_ID === process.env.AWS_ACCESS_KEY_ID ? process.env : user
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = source
@@ -54,7 +54,7 @@ export function userCredentials() {
  * @param {{ set: Record<string, string>, unset: string[] }} document
  * @returns {Variables}
  */
-export function variablesOf({ set, unset }) {
+function variablesOf({ set, unset }) {
   return { ...Object.fromEntries(unset.map((name) => [name, undefined])), ...set }
 }
 
@@ -62,16 +62,17 @@ export function variablesOf({ set, unset }) {
  * Those that take KMS calls to the cluster, without those that replace the user's account.
  * @param {Variables} variables
  */
-export function onlyKms(variables) {
+function onlyKms(variables) {
   return Object.fromEntries(Object.entries(variables).filter(([name]) => FOR_KMS.test(name)))
 }
 
 /** A new private directory, which is removed when this process exits. */
-export function temporaryDirectory() {
-  if (!directory) {
-    const created = (directory = mkdtempSync(join(tmpdir(), 'meridian-')))
-    process.once('exit', () => rmSync(created, { recursive: true, force: true }))
-  }
+function temporaryDirectory() {
+  const directory = shared('directory', () => {
+    const created = mkdtempSync(join(tmpdir(), 'meridian-'))
+    realProcess.once('exit', () => rmSync(created, { recursive: true, force: true }))
+    return created
+  })
   return mkdtempSync(join(directory, 'files-'))
 }
 
@@ -83,7 +84,7 @@ const cached = new Map()
  * @param {string} endpoint
  * @param {string} region
  */
-export async function variablesFor(endpoint, region) {
+async function variablesFor(endpoint, region) {
   const user = userEnvironment()
   const inputs = Object.entries(user).filter(([name]) => /^(AWS_|HOME$|NO_PROXY$)/i.test(name))
   const key = JSON.stringify([endpoint, region, inputs.sort()])
@@ -100,7 +101,7 @@ export async function variablesFor(endpoint, region) {
  * Sets variables, and returns the function that restores them.
  * @param {Variables} values
  */
-export function override(values) {
+function override(values) {
   const previous = Object.fromEntries(Object.keys(values).map((name) => [name, process.env[name]]))
   const entry = { values, previous }
   overrides.push(entry)
@@ -115,3 +116,5 @@ export function override(values) {
     }
   }
 }
+
+module.exports = { onlyKms, override, temporaryDirectory, userCredentials, userEnvironment, variablesFor, variablesOf }

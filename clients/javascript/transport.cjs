@@ -1,11 +1,13 @@
 // Requests to the HTTP routes of a cluster, and of `meridian test`.
 
-import http from 'node:http'
-import https from 'node:https'
-import { text } from 'node:stream/consumers'
-import { MeridianError } from './command.js'
-import { userCredentials } from './environment.js'
-import { signed } from './signing.js'
+'use strict'
+
+const http = require('node:http')
+const https = require('node:https')
+const { text } = require('node:stream/consumers')
+const { MeridianError } = require('./command.cjs')
+const { userCredentials } = require('./environment.cjs')
+const { signed } = require('./signing.cjs')
 
 /**
  * Sends a JSON document, and returns the response's. It is signed if the environment has
@@ -16,7 +18,7 @@ import { signed } from './signing.js'
  * @param {number[]} accept Statuses besides 2xx that are not errors.
  * @returns {Promise<any>}
  */
-export async function send(method, url, document, accept = []) {
+async function send(method, url, document, accept = []) {
   const body = JSON.stringify(document)
   const credentials = userCredentials()
   const signature = credentials && (await signed(credentials, { method, url, region: 'us-east-1', body }))
@@ -41,3 +43,5 @@ function errorOf(body) {
     return undefined
   }
 }
+
+module.exports = { send }

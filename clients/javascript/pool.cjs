@@ -1,16 +1,21 @@
 // Finds a cluster: a new process, one that is reset and reused, one that `meridian test` lends, or
 // the one that MERIDIAN_ENDPOINT names.
 
-import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { ClusterProcess, MeridianError } from './command.js'
-import { userEnvironment, variablesOf } from './environment.js'
-import { send } from './transport.js'
+'use strict'
+
+const { createHash } = require('node:crypto')
+const { readFileSync } = require('node:fs')
+const { ClusterProcess, MeridianError } = require('./command.cjs')
+const { userEnvironment, variablesOf } = require('./environment.cjs')
+const { shared } = require('./shared.cjs')
+const { send } = require('./transport.cjs')
 
 const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const IDLE_PROCESSES_MAX = 4
 
 /**
+ * @typedef {InstanceType<typeof ClusterProcess>} Running
+ *
  * @typedef {object} Wanted
  * @property {readonly string[]} [regions]
  * @property {string} [seedFile] An absolute path.
@@ -20,22 +25,22 @@ const IDLE_PROCESSES_MAX = 4
  * @typedef {object} Lease
  * @property {string} endpoint
  * @property {readonly string[]} regions
- * @property {import('./environment.js').Variables} [variables]
+ * @property {import('./environment.cjs').Variables} [variables]
  * @property {boolean} [neverReset]
  * @property {() => Promise<unknown>} [release]
  */
 
 /**
  * The least recently used one first.
- * @type {{ key: string, running: ClusterProcess }[]}
+ * @type {{ key: string, running: Running }[]}
  */
-const idle = []
+const idle = shared('idle', () => [])
 
 /**
  * @param {Wanted} wanted
  * @returns {Promise<Lease>}
  */
-export async function acquire({ regions, seedFile, endpoint, reuse }) {
+async function acquire({ regions, seedFile, endpoint, reuse }) {
   if (endpoint && seedFile) {
     throw new MeridianError('a cluster that is already running cannot be given a seed file')
   }
@@ -91,7 +96,7 @@ async function resetIdle(key) {
 
 /**
  * @param {string} key
- * @param {ClusterProcess} running
+ * @param {Running} running
  */
 async function keepIdle(key, running) {
   if (!running.isRunning) return
@@ -99,3 +104,5 @@ async function keepIdle(key, running) {
   idle.push({ key, running })
   if (idle.length > IDLE_PROCESSES_MAX) await idle.shift()?.running.stop()
 }
+
+module.exports = { acquire }

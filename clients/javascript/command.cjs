@@ -1,26 +1,27 @@
 // Runs the `meridian` program.
 
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync } from 'node:fs'
-import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
+'use strict'
 
-const BUNDLED = fileURLToPath(new URL('bin/meridian', import.meta.url))
+const { execFile, spawn } = require('node:child_process')
+const { once } = require('node:events')
+const { createInterface } = require('node:readline')
+const { NOT_FOUND, findProgram } = require('./program.cjs')
 
-export class MeridianError extends Error {
+class MeridianError extends Error {
   name = 'MeridianError'
 }
 
-export class ProgramNotFound extends MeridianError {
-  /** @param {Error} cause */
+class ProgramNotFound extends MeridianError {
+  /** @param {Error} [cause] */
   constructor(cause) {
-    super(`${cause.message}: put \`meridian\` into PATH, or name it in MERIDIAN_BIN`)
+    super(cause ? `${cause.message}: put \`meridian\` into PATH, or name it in MERIDIAN_BIN` : NOT_FOUND)
   }
 }
 
 function program() {
-  return process.env.MERIDIAN_BIN ?? (existsSync(BUNDLED) ? BUNDLED : 'meridian')
+  const found = findProgram()
+  if (!found) throw new ProgramNotFound()
+  return found
 }
 
 /**
@@ -29,7 +30,7 @@ function program() {
  * @param {NodeJS.ProcessEnv} env
  * @returns {Promise<any>}
  */
-export async function runJson(args, env = process.env) {
+async function runJson(args, env = process.env) {
   const printed = await new Promise((resolve, reject) => {
     execFile(program(), args, { env }, (error, stdout, stderr) => {
       if (!error) resolve(stdout)
@@ -51,7 +52,7 @@ function errorText(stderr) {
 }
 
 /** An ephemeral `meridian up`. It also exits when this process does. */
-export class ClusterProcess {
+class ClusterProcess {
   #child
 
   /**
@@ -69,7 +70,8 @@ export class ClusterProcess {
     const flags = ['--ephemeral', '--attached', '--listen=127.0.0.1:0', '--output=json']
     if (regions) flags.push(`--regions=${regions.join()}`)
     if (seedFile) flags.push(`--seed-file=${seedFile}`)
-    const child = spawn(program(), ['up', ...flags], { stdio: ['pipe', 'pipe', 'inherit'] })
+    // Under jest, `process.env` is a copy that `spawn` does not use by default.
+    const child = spawn(program(), ['up', ...flags], { env: process.env, stdio: ['pipe', 'pipe', 'inherit'] })
     await once(child, 'spawn').catch((error) => {
       throw new ProgramNotFound(error)
     })
@@ -100,3 +102,5 @@ export class ClusterProcess {
     await exited
   }
 }
+
+module.exports = { ClusterProcess, MeridianError, ProgramNotFound, runJson }

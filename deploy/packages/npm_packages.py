@@ -22,14 +22,10 @@ def build_npm_packages(
 
     client = work / "npm-client"
     shutil.copytree(SOURCE, client, ignore=shutil.ignore_patterns("node_modules"))
-    programs = {_name(it): VERSION for it in PLATFORMS}
+    # npm looks these names up in its registry, even when it installs files. Until they are ours
+    # there, it could install somebody else's packages.
     if for_registry:
-        manifest["optionalDependencies"] = programs
-    else:
-        # npm checks the version of an optional peer but never fetches it. It would look up an
-        # optional dependency in the registry, where the name may belong to somebody else.
-        manifest["peerDependencies"] = programs
-        manifest["peerDependenciesMeta"] = {name: {"optional": True} for name in programs}
+        manifest["optionalDependencies"] = {_name(it): VERSION for it in PLATFORMS}
 
     program = work / "npm-program"
     (program / "bin").mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""A cluster in containers. `run` starts these tests, in namespaces of their own."""
+"""Meridian in containers. `run` starts these tests, in namespaces of their own."""
 
 import signal
 import sys
@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from clients import at_work
-from containers import FOLDER, IMAGE, Containers, NearClient, compose
-from machines import sh
+from containers import IMAGE, Containers, NearClient, compose
+from images import build, prepare_storage
 
 # The first process of a namespace ignores what it does not handle.
 signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended from outside"))
@@ -16,8 +16,14 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended from outside"))
 
 @pytest.fixture(scope="session")
 def image() -> str:
-    sh(FOLDER / "build", IMAGE)
+    prepare_storage()
+    build(IMAGE)
     return IMAGE
+
+
+@pytest.fixture(scope="session")
+def drop_ins(image: str) -> None:
+    build("--all")
 
 
 @pytest.fixture(scope="session")

@@ -1,0 +1,25 @@
+#!/bin/sh
+# Starts a drop-in image. Testcontainers' LocalStack module for Java calls it by this name.
+# Its arguments are options of `meridian up`.
+set -eu
+
+# The moto image takes the address as arguments, too.
+if [ "${MERIDIAN_EMULATE:-}" = moto ]; then
+  while [ $# -gt 0 ]; do
+    case $1 in
+      -p | --port) export MOTO_PORT="${2:?$1 needs a port}" && shift ;;
+      --port=*) export MOTO_PORT="${1#*=}" ;;
+      -p*) export MOTO_PORT="${1#-p}" ;;
+      -H | --host) export MERIDIAN_HOST="${2:?$1 needs an address}" && shift ;;
+      --host=*) export MERIDIAN_HOST="${1#*=}" ;;
+      -H*) export MERIDIAN_HOST="${1#-H}" ;;
+      *) break ;;
+    esac
+    shift
+  done
+  # The health check does not see this environment.
+  echo "${MOTO_PORT:-5000}" >/tmp/moto-port
+fi
+
+# Whoever publishes the port decides who reaches it.
+exec /meridian up --public "$@"

@@ -43,6 +43,20 @@ PROGRAMS = {"python": ("example.py", "python"), "javascript": ("example.mjs", "n
 INSTEAD = {
     "cargo run --release -- up": ("meridian up", "it compiles for minutes"),
     "tests/packages": ("", "it builds an optimized program, and installs packages"),
+    **dict.fromkeys(
+        (
+            "cargo install --locked --path crates/meridian",
+            'cargo install --locked --git "$REPOSITORY" meridian',
+            'pip install "git+$REPOSITORY#subdirectory=clients/python"',
+            "deploy/packages/build",
+            'pip install "$PACKAGES"/meridian_kms-*.whl',
+            'uvx --from "$PACKAGES"/meridian_kms-*.whl meridian --version',
+            'npm install --save-dev "$PACKAGES"/meridian-kms-*.tgz',
+            'tar -xzf "$PACKAGES"/meridian-*.tar.gz',
+            'deploy/install "$RELEASE"',
+        ),
+        ("", "tests/packages runs it"),
+    ),
     "cargo run --release -p meridian-bench": ("", "it measures for minutes"),
     "cargo run --release -p meridian-judge --example linearizability": ("", "it measures for minutes"),
     "UPDATE=1 cargo test -p meridian-tests --test tidy fidelity": ("", "tests/run runs it"),

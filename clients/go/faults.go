@@ -1,0 +1,100 @@
+package meridiantest
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"testing"
+	"time"
+)
+
+// A Fault lasts until [Fault.Heal], or until the test that injected it ends.
+type Fault struct {
+	ID      string
+	cluster *Cluster
+}
+
+// Heal ends the fault. It does nothing if the fault has already ended.
+func (f *Fault) Heal(t testing.TB) {
+	t.Helper()
+	if f.cluster.closed.Load() {
+		return
+	}
+	path := "/chaos/faults/" + url.PathEscape(f.ID)
+	err := f.cluster.send(request{method: http.MethodDelete, url: path}, nil)
+	var refused *statusError
+	if !errors.As(err, &refused) || refused.status != http.StatusNotFound {
+		check(t, err)
+	}
+}
+
+// Inject starts any fault that POST /chaos/faults takes, given as a map or a json.RawMessage.
+func (c *Cluster) Inject(t testing.TB, fault any) *Fault {
+	t.Helper()
+	injected := &Fault{cluster: c}
+	c.Request(t, http.MethodPost, "/chaos/faults", fault, injected)
+	t.Cleanup(func() { injected.Heal(t) })
+	return injected
+}
+
+// Cut lets nothing pass between two regions. Clients still reach both.
+func (c *Cluster) Cut(t testing.TB, one, other string) *Fault {
+	t.Helper()
+	link := object{"from": one, "to": other, "both_directions": true}
+	return c.Inject(t, object{"link": link, "cut": object{}})
+}
+
+// Crash stops a region. When the fault ends, the region starts again from its disks.
+func (c *Cluster) Crash(t testing.TB, region string) *Fault {
+	t.Helper()
+	return c.Inject(t, object{"region": region, "crash": object{}})
+}
+
+// Calls selects the KMS calls that a fault affects.
+type Calls struct {
+	Region    string
+	Operation string // For example "Encrypt". Default: all operations.
+	First     int    // Only so many calls. Default: all calls.
+}
+
+func (c Calls) fault(effect string, parameters object) object {
+	calls := object{"region": c.Region}
+	if c.Operation != "" {
+		calls["operation"] = c.Operation
+	}
+	fault := object{"calls": calls, effect: parameters}
+	if c.First != 0 {
+		fault["first"] = c.First
+	}
+	return fault
+}
+
+// Refuse fails calls with an AWS error code, such as "ThrottlingException".
+func (c *Cluster) Refuse(t testing.TB, calls Calls, code string) *Fault {
+	t.Helper()
+	return c.Inject(t, calls.fault("refuse", object{"code": code}))
+}
+
+// LoseAnswers carries calls out, and loses their responses.
+func (c *Cluster) LoseAnswers(t testing.TB, calls Calls) *Fault {
+	t.Helper()
+	return c.Inject(t, calls.fault("lose", object{}))
+}
+
+// Stale answers reads in a region from an older state, but never from one before this call.
+func (c *Cluster) Stale(t testing.TB, region string, by time.Duration) *Fault {
+	t.Helper()
+	return c.Inject(t, object{"region": region, "stale": object{"by_ms": by.Milliseconds()}})
+}
+
+// SetProfile sets the replication lag: "instant", "aws-typical", "aws-worst" or "adversarial".
+func (c *Cluster) SetProfile(t testing.TB, name string) {
+	t.Helper()
+	c.Request(t, http.MethodPut, "/chaos/profile/"+url.PathEscape(name), nil, nil)
+}
+
+// Heal ends all faults.
+func (c *Cluster) Heal(t testing.TB) {
+	t.Helper()
+	c.Request(t, http.MethodDelete, "/chaos/faults", nil, nil)
+}

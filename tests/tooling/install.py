@@ -19,11 +19,13 @@ BIN = TARGET / "tools" / "bin"
 IS_CI = os.environ.get("CI") == "true"
 
 NODE_MIN = 20
+GO_MIN = "1.26"
 ANSIBLE = "12.3.0"
 CARGO_TOOLS = {"cargo-nextest": "0.9.132", "cargo-deny": "0.19.0"}
 # The conda-forge packages of each program.
 CONDA = {
     **{name: [f"{name}={version}"] for name, version in CARGO_TOOLS.items()},
+    "grpcurl": ["grpcurl=1.9.3"],
     "node": ["nodejs=24.16.0"],
     "shellcheck": ["shellcheck=0.11.0"],
     "sops": ["go-sops=3.13.1"],
@@ -36,6 +38,7 @@ APT = {
     "curl": ["curl"],
     "faketime": ["faketime"],
     "ip": ["iproute2"],
+    "mvn": ["maven", "default-jdk-headless"],
     "nft": ["nftables"],
     "openssl": ["openssl"],
     "shellcheck": ["shellcheck"],
@@ -60,6 +63,8 @@ def skip_reason(name: str) -> str:
         return "needs Linux namespaces: allow unprivileged user namespaces, or run as root"
     if name in ("node", "npm", "buf"):
         return f"needs {name}: install Node.js {NODE_MIN} or newer, or micromamba; then tests/run"
+    if name in ("go", "gofmt"):
+        return f"needs {name} {GO_MIN} or newer: micromamba install --channel conda-forge go"
     if name in CONDA:
         return f"needs {name}: install micromamba; then tests/run --all"
     return f"needs {name}: tests/run --all"

@@ -16,6 +16,7 @@ PATHS_SHA256 = "49704f26aa2ddba5fc9fa499db06d64f23a8da65bef6ff0ca9cbe2042ca49b52
 REMOVED = "removed: "
 
 SUFFIXES = {
+    ".go": "go",
     ".py": "python",
     ".js": "javascript",
     ".mjs": "javascript",

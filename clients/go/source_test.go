@@ -124,9 +124,5 @@ func TestProcessExitsWhenTheTestProcessIsKilled(t *testing.T) {
 
 	noError(t, child.Process.Kill())
 	_ = child.Wait()
-	for deadline := time.Now().Add(time.Minute); isListening(endpoint); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the cluster outlives the test process")
-		}
-	}
+	eventually(t, "the cluster exits", func() bool { return !isListening(endpoint) })
 }

@@ -45,7 +45,13 @@ class EncryptionSdkTest {
     assertArrayEquals(PLAINTEXT, decrypt(primary, message));
 
     meridian.crash(US);
-    assertThrows(CollectionOfErrors.class, () -> decrypt(primary, message));
+    // Its nodes may take a moment to stop.
+    assertThrows(CollectionOfErrors.class, () -> {
+      for (int attempt = 0; attempt < 500; attempt++) {
+        decrypt(primary, message);
+        Thread.sleep(20);
+      }
+    });
     assertArrayEquals(PLAINTEXT, decrypt(keyring(key, EU), message));
     // It tries the region that is down first.
     assertArrayEquals(PLAINTEXT, decrypt(discoveryKeyring(US, AP), message));

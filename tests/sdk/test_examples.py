@@ -70,7 +70,7 @@ INSTEAD = {
     "grpcurl -plaintext -H 'x-meridian-region: eu-west-1' -d '{}' \\\n"
     "    127.0.0.1:4599 meridian.v1.KeyManagement/ListKeys": (
         "",
-        "test_grpc_reflection.py makes such calls; grpcurl is no Python package",
+        "test_grpcurl.py makes such calls",
     ),
 }
 

@@ -97,6 +97,8 @@ def system_packages(programs: Sequence[str], allowed: bool) -> None:
     if packages and (allowed or IS_CI) and shutil.which("apt-get"):
         sudo = [] if os.geteuid() == 0 else ["sudo"]
         apt_get = [*sudo, "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-qq"]
+        # Another installation may be running, such as the automatic updates of a new machine.
+        apt_get += ["--option", "DPkg::Lock::Timeout=300"]
         _run(*apt_get, "update")
         _run(*apt_get, "install", "--yes", *packages)
 

@@ -73,3 +73,24 @@ async fn a_hook_runs_after_each_reset_and_may_start_a_region() {
     assert_eq!(cluster.snapshot().await.unwrap().regions().len(), 2);
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn a_crash_is_answered_when_the_nodes_are_down() {
+    let cluster = start(UpOptions::in_memory(vec![us()])).await;
+    let crash = Fault {
+        at: Some(At::Region(us().to_string())),
+        effect: Some(Effect::Crash(())),
+        ..Fault::default()
+    };
+    cluster.chaos().add(crash).await.unwrap();
+    // No other task runs in between, so a node that was still up would take the request.
+    let request = Request::ListKeys(Default::default());
+    let (bystander, region) = (cluster.bystander(), us());
+    let call = bystander.call(&region, AccountId::default(), request);
+    let answer = futures::FutureExt::now_or_never(call);
+    assert!(matches!(
+        answer,
+        Some(Err(meridian_api::CallError::NoLeader))
+    ));
+    cluster.stop().await;
+}

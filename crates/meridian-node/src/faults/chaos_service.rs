@@ -26,6 +26,9 @@ use crate::start::process::Process;
 /// How long to wait until a node has accepted the new faults.
 const TELL_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// How long to wait until a crashed node has stopped.
+const CRASH_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// How long to wait until the regions agree, by default.
 const REST_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -112,8 +115,8 @@ impl ChaosService {
         Ok(changed)
     }
 
-    /// Makes a fault active; returns its ID. A region of AWS that it names is started first, if the
-    /// cluster starts regions on first use.
+    /// Makes a fault active, and returns its ID once the nodes that it crashes are down. A region of
+    /// AWS that it names is started first, if the cluster starts regions on first use.
     ///
     /// # Errors
     /// Chaos is not allowed, or the cluster cannot have this fault.
@@ -150,8 +153,30 @@ impl ChaosService {
             self.faults.happened(&fault);
             return Ok(id);
         }
+        let is_condition = fault.is_condition();
         self.change(|faults| faults.add(fault)).await?;
+        if is_condition {
+            self.wait_for_crashes().await;
+        }
         Ok(id)
+    }
+
+    /// Waits until the crashed nodes of this process serve no more requests.
+    async fn wait_for_crashes(&self) {
+        let runs_a_crashed_node = || {
+            self.regions.here().iter().any(|(name, region)| {
+                let is_down = |node| self.faults.condition(name.as_str(), node).down;
+                region.running().any(is_down)
+            })
+        };
+        let all_down = async {
+            while runs_a_crashed_node() {
+                tokio::time::sleep(Duration::from_millis(2)).await;
+            }
+        };
+        if tokio::time::timeout(CRASH_TIMEOUT, all_down).await.is_err() {
+            tracing::warn!("a crashed node has not stopped in time");
+        }
     }
 
     /// The regions that a fault names and that would start on first use.

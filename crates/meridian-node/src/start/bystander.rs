@@ -19,9 +19,6 @@ use crate::serving::operator;
 use crate::start::all_regions::{AllRegions, LocalRegion};
 use crate::start::process::Process;
 
-/// How long nodes that a fault crashes may take to stop.
-const DOWN_WITHIN: Duration = Duration::from_secs(10);
-
 /// How long a rotation may take that nothing holds up.
 const ROTATED_WITHIN: Duration = Duration::from_secs(1);
 
@@ -71,22 +68,7 @@ impl Bystander {
     /// # Errors
     /// The cluster cannot have this fault.
     pub async fn add_fault(&self, fault: v1::Fault) -> Result<(), Status> {
-        self.chaos.add(fault).await?;
-        let all_down = async {
-            while self.runs_a_crashed_node() {
-                tokio::time::sleep(Duration::from_millis(2)).await;
-            }
-        };
-        let down = tokio::time::timeout(DOWN_WITHIN, all_down).await;
-        down.map_err(|_| Status::deadline_exceeded("the nodes did not stop in time"))
-    }
-
-    fn runs_a_crashed_node(&self) -> bool {
-        let regions = self.regions.here();
-        regions.iter().any(|(name, region)| {
-            let is_down = |node| self.chaos.faults.condition(name.as_str(), node).down;
-            region.running().any(is_down)
-        })
+        self.chaos.add(fault).await.map(drop)
     }
 
     /// Calls a region as the root user of an account. A history says that it was no client. A

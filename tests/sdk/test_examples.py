@@ -42,7 +42,6 @@ PROGRAMS = {"python": ("example.py", "python"), "javascript": ("example.mjs", "n
 # Commands of pages that the test replaces or leaves out, and why.
 INSTEAD = {
     "cargo run --release -- up": ("meridian up", "it compiles for minutes"),
-    "tests/packages": ("", "it builds an optimized program, and installs packages"),
     **dict.fromkeys(
         (
             "cargo install --locked --path crates/meridian",

@@ -136,7 +136,7 @@ LOCKED = pem(P256, PrivateFormat.PKCS8, BestAvailableEncryption(b"password"))
     [
         (old_layout(OLD).replace(key_id(1), key_id(1)[:-1]), 3, "KeyId must be a lowercase UUID"),
         (old_layout(OLD[:-2]), 4, "a backing key must be 64 hex digits"),
-        (old_layout(OLD).replace("    Backing", "\tBacking"), 4, "tab"),
+        ("Keys:\n\t- Metadata: {}\n", 2, "tab"),
         (old_layout(), 3, "needs BackingKeys"),
         (old_layout(*[OLD] * 27), 4, "this key can have 26"),
         (old_layout(OLD).replace("alias/carts", "carts"), 6, "AliasName must be alias/"),

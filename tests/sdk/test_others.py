@@ -131,7 +131,9 @@ def test_a_failed_reset_of_the_other_emulator_is_reported(front, other):
     assert "the other services are not: POST" in front.command("reset")
 
 
-def test_isolated_tests_reset_both(other, tmp_path):
+def test_isolated_tests_reset_both(other, tmp_path, monkeypatch):
+    # The inner pytest is no worker, even if this one is.
+    monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     (tmp_path / "test_two.py").write_text("def test_a(): pass\ndef test_b(): pass\n")
     flags = ["--profile=instant", "--isolate=test", "--allow-no-calls", f"--regions={US}"]
     flags.append(f"--others=http://127.0.0.1:{other.server_port}")

@@ -18,10 +18,9 @@ func TestDataOutlivesItsRegion(t *testing.T) {
 	noError(t, err)
 
 	meridian.Crash(t, us)
-	eventually(t, "the crashed region stops encrypting", func() bool {
-		_, err := meridian.KMS(us, noRetries).Encrypt(t.Context(), encrypt)
-		return err != nil
-	})
+	if _, err := meridian.KMS(us, noRetries).Encrypt(t.Context(), encrypt); err == nil {
+		t.Error("the crashed region still encrypts")
+	}
 	decrypted, err := meridian.KMS(eu).Decrypt(t.Context(), &kms.DecryptInput{CiphertextBlob: encrypted.CiphertextBlob})
 	noError(t, err)
 	equal(t, "plaintext", string(decrypted.Plaintext), "hello")

@@ -45,13 +45,7 @@ class EncryptionSdkTest {
     assertArrayEquals(PLAINTEXT, decrypt(primary, message));
 
     meridian.crash(US);
-    // Its nodes may take a moment to stop.
-    assertThrows(CollectionOfErrors.class, () -> {
-      for (int attempt = 0; attempt < 500; attempt++) {
-        decrypt(primary, message);
-        Thread.sleep(20);
-      }
-    });
+    assertThrows(CollectionOfErrors.class, () -> decrypt(primary, message));
     assertArrayEquals(PLAINTEXT, decrypt(keyring(key, EU), message));
     // It tries the region that is down first.
     assertArrayEquals(PLAINTEXT, decrypt(discoveryKeyring(US, AP), message));

@@ -28,13 +28,7 @@ class ClusterTest {
     SdkBytes blob = meridian.kms(US).encrypt(r -> r.keyId(key).plaintext(hello)).ciphertextBlob();
 
     meridian.crash(US);
-    // Its nodes may take a moment to stop.
-    assertThrows(KmsException.class, () -> {
-      for (int attempt = 0; attempt < 500; attempt++) {
-        meridian.kms(US).decrypt(r -> r.ciphertextBlob(blob));
-        Thread.sleep(20);
-      }
-    });
+    assertThrows(KmsException.class, () -> meridian.kms(US).decrypt(r -> r.ciphertextBlob(blob)));
     assertEquals(hello, meridian.kms(EU).decrypt(r -> r.ciphertextBlob(blob)).plaintext());
   }
 

@@ -77,6 +77,16 @@ def test_localstack_is_healthy_only_after_its_init_scripts(drop_ins, tmp_path):
 
 
 @pytest.mark.parametrize(
+    "variable", ["GATEWAY_LISTEN=':4567,:443'", "EDGE_PORT=4567", "MERIDIAN_LISTEN=0.0.0.0:4567"]
+)
+def test_awslocal_and_the_health_check_follow_the_port(drop_ins, variable):
+    with running(4567, f"--env={variable}", "meridian:localstack") as container:
+        container.wait_until_healthy()
+        key = container.kms(US).create_key()["KeyMetadata"]["KeyId"]
+        assert key in container.execute("awslocal", "kms", "list-keys")
+
+
+@pytest.mark.parametrize(
     ("port", "arguments"),
     [
         (5000, ["meridian:moto"]),

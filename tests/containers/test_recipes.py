@@ -18,7 +18,9 @@ SOCKET = "/run/docker.sock"
 
 @pytest.fixture(scope="module")
 def docker_api(drop_ins):
-    with subprocess.Popen(["podman", "system", "service", "--time=0", f"unix://{SOCKET}"]) as api:
+    # Without systemd it would log an error for each health check that it cannot schedule.
+    service = ["podman", "--log-level=fatal", "system", "service", "--time=0", f"unix://{SOCKET}"]
+    with subprocess.Popen(service) as api:
         try:
             wait("podman's socket", lambda: os.path.exists(SOCKET), HEALTHY_S)
             yield

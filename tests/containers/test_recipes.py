@@ -33,6 +33,8 @@ def recipe(docker_api, tmp_path, monkeypatch):
     """Changes into a copy of a recipe."""
     monkeypatch.setenv("DOCKER_HOST", f"unix://{SOCKET}")
     monkeypatch.setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
+    # Use the published ports also if this machine is itself a container.
+    monkeypatch.setenv("TESTCONTAINERS_CONNECTION_MODE", "docker_host")
     # The reaper is an image that would have to be pulled.
     monkeypatch.setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
     monkeypatch.setenv("TESTCONTAINERS_CHECKS_DISABLE", "true")

@@ -20,7 +20,7 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>kms</artifactId>
-      <version>2.42.0</version>
+      <version></version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from images import HEALTHY_S, online
+from install import TARGET
 from machines import sh, wait
 
 RECIPES = Path(__file__).with_name("recipes")
@@ -18,9 +19,9 @@ SOCKET = "/run/docker.sock"
 
 @pytest.fixture(scope="module")
 def docker_api(drop_ins):
-    # Without systemd it would log an error for each health check that it cannot schedule.
-    service = ["podman", "--log-level=fatal", "system", "service", "--time=0", f"unix://{SOCKET}"]
-    with subprocess.Popen(service) as api:
+    service = ["podman", "system", "service", "--time=0", f"unix://{SOCKET}"]
+    # systemd, which schedules health checks, is outside the tests' namespaces.
+    with subprocess.Popen(service, env=os.environ | {"DISABLE_HC_SYSTEMD": "true"}) as api:
         try:
             wait("podman's socket", lambda: os.path.exists(SOCKET), HEALTHY_S)
             yield
@@ -61,7 +62,8 @@ def test_go(recipe):
 
 def test_java(recipe):
     recipe("java")
+    maven = ("mvn", "--batch-mode", f"-Dmaven.repo.local={TARGET / 'maven'}")
     # Surefire fetches its JUnit provider only when it runs tests, so it runs with none selected.
-    online("mvn", "--batch-mode", "test", "-Dgroups=none")
-    said = sh("mvn", "--batch-mode", "--offline", "test")
+    online(*maven, "test", "-Dgroups=none")
+    said = sh(*maven, "--offline", "test")
     assert "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0" in said

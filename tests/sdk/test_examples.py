@@ -42,7 +42,6 @@ PROGRAMS = {"python": ("example.py", "python"), "javascript": ("example.mjs", "n
 # Commands of pages that the test replaces or leaves out, and why.
 INSTEAD = {
     "cargo run --release -- up": ("meridian up", "it compiles for minutes"),
-    "tests/packages": ("", "it builds an optimized program, and installs packages"),
     **dict.fromkeys(
         (
             "cargo install --locked --path crates/meridian",
@@ -70,7 +69,7 @@ INSTEAD = {
     "grpcurl -plaintext -H 'x-meridian-region: eu-west-1' -d '{}' \\\n"
     "    127.0.0.1:4599 meridian.v1.KeyManagement/ListKeys": (
         "",
-        "test_grpc_reflection.py makes such calls; grpcurl is no Python package",
+        "test_grpcurl.py makes such calls",
     ),
 }
 

@@ -209,6 +209,13 @@ def test_a_rule_chooses_code_and_status(stack, error, expected):
     stack.kms(US).list_keys()
 
 
+def test_the_chaos_command_takes_any_code_with_a_status(stack):
+    stack.command("chaos", "refuse", US, "SlowDown", "--status-code", "429")
+    assert failure(stack.kms(US).list_keys) == (429, "SlowDown")
+    error = {"statusCode": 429, "code": "SlowDown"}
+    assert send(stack, "GET", FAULTS) == [{"service": "kms", "region": US, "error": error}]
+
+
 def test_rules_are_listed_as_sent_and_the_first_match_decides(stack):
     rules = [
         {"service": "s3", "description": "no bucket"},
@@ -318,6 +325,15 @@ def test_the_cluster_is_not_ready_while_a_script_runs_and_stops_if_it_fails(tmp_
     assert process.returncode == 1
     assert b"wait.sh failed: exit status: 7" in errors
     assert b"Ready." not in cluster.printed
+
+
+@pytest.mark.parametrize(
+    ("name", "value"), [("GATEWAY_LISTEN", "0.0.0.0:{},:443"), ("EDGE_PORT", "{}")]
+)
+def test_the_variables_of_localstack_choose_the_port(stack, name, value):
+    variables = os.environ | {name: value.format(stack.port)}
+    command = [binary(), "health", "--emulate=localstack"]
+    eventually(lambda: subprocess.run(command, env=variables, check=False).returncode, 0)
 
 
 def test_a_missing_init_script_is_named(tmp_path):

@@ -74,7 +74,7 @@ def request(cluster, method, path, headers, body):
         ("GET", "/health", {"Host": "a.execute-api.localhost.localstack.cloud:4566"}, ""),
         ("GET", "/bucket/public.txt", {}, ""),
         ("GET", "/", {}, ""),
-        ("OPTIONS", "/bucket", {"Origin": "https://shop.example"}, ""),
+        ("OPTIONS", "/bucket", {"Origin": "https://shop.example.com"}, ""),
         ("POST", "/", FORM, "Action=SendMessage&Version=2012-11-05"),
         ("POST", "/", {"X-Amz-Target": "AWSCognitoIdentityProviderService.SignUp"}, "{}"),
         ("GET", "/_localstack/health", {}, ""),
@@ -94,7 +94,7 @@ def test_a_request_for_another_service_is_passed_on(front, other, method, path, 
         ("GET", "/", {"Accept": "text/html"}, "", b"<html"),
         ("POST", "/", FORM, "Action=GetCallerIdentity&Version=2011-06-15", b"MissingAuth"),
         ("POST", "/clock/advance", {}, "{}", b'"error"'),
-        ("POST", "/reset", {"Origin": "https://shop.example"}, "", b"other sites"),
+        ("POST", "/reset", {"Origin": "https://shop.example.com"}, "", b"other sites"),
         (
             "POST",
             "/",
@@ -131,7 +131,9 @@ def test_a_failed_reset_of_the_other_emulator_is_reported(front, other):
     assert "the other services are not: POST" in front.command("reset")
 
 
-def test_isolated_tests_reset_both(other, tmp_path):
+def test_isolated_tests_reset_both(other, tmp_path, monkeypatch):
+    # The inner pytest is no worker, even if this one is.
+    monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     (tmp_path / "test_two.py").write_text("def test_a(): pass\ndef test_b(): pass\n")
     flags = ["--profile=instant", "--isolate=test", "--allow-no-calls", f"--regions={US}"]
     flags.append(f"--others=http://127.0.0.1:{other.server_port}")

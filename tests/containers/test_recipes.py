@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+import maven
 from images import HEALTHY_S, online
-from install import TARGET
 from machines import sh, wait
 
 RECIPES = Path(__file__).with_name("recipes")
@@ -62,8 +62,7 @@ def test_go(recipe):
 
 def test_java(recipe):
     recipe("java")
-    maven = ("mvn", "--batch-mode", f"-Dmaven.repo.local={TARGET / 'maven'}")
     # Surefire fetches its JUnit provider only when it runs tests, so it runs with none selected.
-    online(*maven, "test", "-Dgroups=none")
-    said = sh(*maven, "--offline", "test")
+    online(*maven.command(Path.cwd(), "test", "-Dgroups=none"))
+    said = sh(*maven.command(Path.cwd(), "--offline", "test"))
     assert "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0" in said

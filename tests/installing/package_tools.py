@@ -23,9 +23,7 @@ FOR_CONTAINERS = {
     "runc": ["runc"],
     "iptables": ["iptables"],
     "mmdebstrap": ["mmdebstrap"],
-    "go": ["golang-go"],
-    "mvn": ["maven", "default-jdk-headless"],
-    **{name: APT[name] for name in ("unshare", "ip", "nft")},
+    **{name: APT[name] for name in ("unshare", "ip", "nft", "mvn")},
 }
 
 
@@ -53,5 +51,5 @@ def container_tools() -> None:
     """Installs the missing system packages with CI=true, and skips the test otherwise."""
     APT.update(FOR_CONTAINERS)
     system_packages(list(FOR_CONTAINERS), allowed=False)
-    if missing := [skip_reason(it) for it in FOR_CONTAINERS if not is_installed(it)]:
+    if missing := [skip_reason(it) for it in (*FOR_CONTAINERS, "go") if not is_installed(it)]:
         unavailable("; ".join(missing))

@@ -4,6 +4,8 @@ x-node: &node
   image: meridian
   restart: on-failure
   environment: {MERIDIAN_LISTEN: "0.0.0.0:4600", MERIDIAN_ENDPOINT: "http://127.0.0.1:4600"}
+  # The image's check needs a leader in every region, but a node that is cut off is still healthy.
+  healthcheck: {test: [CMD, /meridian, status], interval: 2s, timeout: 5s, start_period: 30s}
   depends_on:
     secrets: {condition: service_completed_successfully}
 

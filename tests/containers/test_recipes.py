@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+import maven
 from images import HEALTHY_S, online
 from machines import sh, wait
 
@@ -18,7 +19,9 @@ SOCKET = "/run/docker.sock"
 
 @pytest.fixture(scope="module")
 def docker_api(drop_ins):
-    with subprocess.Popen(["podman", "system", "service", "--time=0", f"unix://{SOCKET}"]) as api:
+    service = ["podman", "system", "service", "--time=0", f"unix://{SOCKET}"]
+    # systemd, which schedules health checks, is outside the tests' namespaces.
+    with subprocess.Popen(service, env=os.environ | {"DISABLE_HC_SYSTEMD": "true"}) as api:
         try:
             wait("podman's socket", lambda: os.path.exists(SOCKET), HEALTHY_S)
             yield
@@ -31,6 +34,8 @@ def recipe(docker_api, tmp_path, monkeypatch):
     """Changes into a copy of a recipe."""
     monkeypatch.setenv("DOCKER_HOST", f"unix://{SOCKET}")
     monkeypatch.setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
+    # Use the published ports also if this machine is itself a container.
+    monkeypatch.setenv("TESTCONTAINERS_CONNECTION_MODE", "docker_host")
     # The reaper is an image that would have to be pulled.
     monkeypatch.setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
     monkeypatch.setenv("TESTCONTAINERS_CHECKS_DISABLE", "true")
@@ -58,6 +63,6 @@ def test_go(recipe):
 def test_java(recipe):
     recipe("java")
     # Surefire fetches its JUnit provider only when it runs tests, so it runs with none selected.
-    online("mvn", "--batch-mode", "test", "-Dgroups=none")
-    said = sh("mvn", "--batch-mode", "--offline", "test")
+    online(*maven.command(Path.cwd(), "test", "-Dgroups=none"))
+    said = sh(*maven.command(Path.cwd(), "--offline", "test"))
     assert "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0" in said

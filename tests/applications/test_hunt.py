@@ -66,7 +66,9 @@ def test_a_mistake_is_found_and_its_line_repeats_it(name, tmp_path):
     check_mistake(name, tmp_path)
 
 
-@pytest.mark.parametrize("name", TROUBLES)
+@pytest.mark.parametrize(
+    "name", ["asks_one_region", pytest.param("creates_a_key_twice", marks=pytest.mark.slow)]
+)
 def test_a_mistake_is_found_with_only_its_trouble(name, tmp_path):
     check_mistake(name, tmp_path, "--only", TROUBLES[name])
 

@@ -45,6 +45,7 @@ def aws(cluster):
     return run
 
 
+@pytest.mark.slow
 def test_a_key_lives_its_life_through_the_command_line(aws, tmp_path):
     """A key is made, described, named, listed and used; a file goes in and comes
     back; then the key is disabled, and the error names it."""

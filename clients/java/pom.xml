@@ -77,6 +77,8 @@
           <sourceDirectories>
             <directory>src</directory>
             <directory>../../tests/java/src</directory>
+            <directory>../../crates/meridian-harness/plugins/java/src</directory>
+            <directory>../../tests/applications/suites/java/src</directory>
           </sourceDirectories>
         </configuration>
         <dependencies>

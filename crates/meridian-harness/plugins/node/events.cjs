@@ -1,0 +1,49 @@
+// Appends events to the file that the harness reads.
+"use strict";
+
+// Taken now, because tests may replace them with mocks.
+const { closeSync, openSync, unlinkSync, writeSync } = require("node:fs");
+const { eventsFile } = require("./settings.cjs");
+
+/**
+ * Replaces halves of surrogate pairs, which strict JSON parsers refuse.
+ * @param {string} text
+ * @returns {string}
+ */
+function wellFormed(text) {
+  return Buffer.from(text).toString();
+}
+
+let hasWarned = false;
+
+/** @param {Record<string, unknown>} event */
+function writeEvent(event) {
+  const line = JSON.stringify(event, (_, it) => (typeof it === "string" ? wellFormed(it) : it));
+  try {
+    const file = openSync(String(eventsFile), "a");
+    try {
+      writeSync(file, `${line}\n`);
+    } finally {
+      closeSync(file);
+    }
+  } catch (error) {
+    if (!hasWarned) process.stderr.write(`meridian: cannot write MERIDIAN_TEST_EVENTS: ${error}\n`);
+    hasWarned = true;
+  }
+}
+
+/**
+ * Whether the request's last attempt failed by a fault that counts attempts and not time.
+ * @param {string} invocation
+ * @returns {boolean}
+ */
+function mayRetryAtOnce(invocation) {
+  try {
+    unlinkSync(`${eventsFile}.retry/${invocation}`);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+module.exports = { mayRetryAtOnce, wellFormed, writeEvent };

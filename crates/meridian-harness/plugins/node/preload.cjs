@@ -1,0 +1,58 @@
+// The entry point, for `node --require`. ../README.md has the protocol.
+//
+// Every Node process of the command loads this file, npm too. So it only watches for a test runner
+// or the AWS SDK, and loads the rest of the plugin when one appears.
+"use strict";
+
+const { AsyncResource } = require("node:async_hooks");
+const Module = require("node:module");
+const { onAssignment, wrap } = require("./patch.cjs");
+const { eventsFile, parentTest, selectionFile } = require("./settings.cjs");
+
+const SDK_CLIENT =
+  /\/@(smithy|aws-sdk)\/(smithy-client\/dist-cjs|core\/dist-cjs\/submodules\/client)\/index\.js$/;
+const JEST_PACKAGE =
+  /^(.*\/(jest-circus|jest-runner|jest-runtime|@jest\/reporters))\/(build\/)?(index|runner)\.js$/;
+
+function watchModules() {
+  wrap(Module.prototype, "load", (load, module, [filename]) => {
+    const result = load();
+    const path = String(filename).replaceAll("\\", "/");
+    if (SDK_CLIENT.test(path)) require("./sdk.cjs").patchClient(module.exports);
+    const jest = JEST_PACKAGE.exec(path);
+    if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
+    return result;
+  });
+}
+
+function watchNodeTest() {
+  // node:test does not export its Test class, an AsyncResource whose constructor sets `waitingOn`.
+  // An async hook would find it too, but would slow down every promise of every process.
+  const stop = onAssignment(AsyncResource.prototype, "waitingOn", (test) => {
+    if (test.constructor.name !== "Test") return;
+    stop();
+    require("./node-test.cjs").patchTestClass(test.constructor);
+  });
+}
+
+function watchVitest() {
+  // vitest consists of ES modules, which cannot be patched as they load. Its objects are found by
+  // properties that it adds to them.
+  if (process.env.VITEST) {
+    onAssignment(Object.prototype, "onCollected", require("./vitest.cjs").patchRunner);
+  } else if (selectionFile && /\bvitest(\.mjs)?$/.test(process.argv[1] ?? "")) {
+    const stop = onAssignment(Object.prototype, "vitest", (owner) => {
+      if (!owner.getRelevantTestSpecifications) return;
+      stop();
+      require("./vitest.cjs").patchFileSearch(owner);
+    });
+  }
+}
+
+if (eventsFile) {
+  watchModules();
+  if (parentTest === undefined) {
+    watchNodeTest();
+    watchVitest();
+  }
+}

@@ -1,0 +1,10 @@
+// The variables of the protocol, read before the program can change them.
+"use strict";
+
+module.exports = {
+  eventsFile: process.env.MERIDIAN_TEST_EVENTS,
+  selectionFile: process.env.MERIDIAN_TEST_SELECTION,
+  root: process.env.MERIDIAN_TEST_ROOT,
+  /** The test that started this process. It is empty if that is one of several. */
+  parentTest: process.env.MERIDIAN_TEST_ID,
+};

@@ -1,0 +1,119 @@
+// Writes the `enter` and `end` events, and knows which test the current code belongs to.
+"use strict";
+
+const { AsyncLocalStorage, createHook } = require("node:async_hooks");
+const { writeEvent } = require("./events.cjs");
+const { describeFailure } = require("./failure.cjs");
+
+/** @typedef {"setup" | "body" | "teardown"} Phase */
+/** @typedef {{run: TestRun, callbackName?: string}} Context */
+
+/** @type {AsyncLocalStorage<Context>} */
+const contexts = new AsyncLocalStorage();
+/** @type {Set<TestRun>} */
+const running = new Set();
+/** @type {Set<{env: NodeJS.ProcessEnv}>} jest adds the `process` of its sandbox. */
+const processes = new Set([process]);
+// Concurrent tests share the environment, so it has to follow the one whose code runs.
+const exportOnEveryCallback = createHook({ before: exportTestId });
+
+/** One execution of a test, or of a hook that tests share. */
+class TestRun {
+  /** @type {Phase | undefined} */
+  phase;
+  /** @type {string | undefined} */
+  fixture;
+  /** @type {{phase: Phase, message: string, details: string, timed_out: boolean} | undefined} */
+  failure;
+  hasEnded = false;
+
+  /**
+   * @param {{id: string, file: string}} node
+   * @param {{shared?: boolean}} [options]
+   */
+  constructor(node, options) {
+    this.node = node;
+    this.shared = options?.shared;
+  }
+
+  /**
+   * @param {Phase} phase
+   * @param {string} [fixture]
+   */
+  enter(phase, fixture) {
+    if (this.hasEnded || (phase === this.phase && fixture === this.fixture)) return;
+    this.phase = phase;
+    this.fixture = fixture;
+    running.add(this);
+    onRunningChanged();
+    writeEvent({ event: "enter", test: this.node.id, phase, fixture, shared: this.shared });
+  }
+
+  /**
+   * Attributes everything that the action starts to this test.
+   * @template T
+   * @param {() => T} action
+   * @param {string} [callbackName] The name of the user's function that the action calls.
+   * @returns {T}
+   */
+  within(action, callbackName) {
+    return contexts.run({ run: this, callbackName }, () => {
+      exportTestId();
+      return action();
+    });
+  }
+
+  /**
+   * Keeps the first error. Whether the test has failed is for the runner to say.
+   * @param {unknown} error
+   * @param {boolean} timedOut
+   * @param {Phase} [phase]
+   */
+  recordError(error, timedOut, phase = this.phase ?? "setup") {
+    this.failure ??= { phase, ...describeFailure(error), timed_out: timedOut };
+  }
+
+  /** @param {"passed" | "failed" | "skipped"} outcome */
+  end(outcome) {
+    if (this.hasEnded) return;
+    if (!this.phase) this.enter("setup");
+    this.hasEnded = true;
+    running.delete(this);
+    onRunningChanged();
+    const failure = outcome === "failed" ? this.failure : undefined;
+    writeEvent({ event: "end", test: this.node.id, outcome, ...failure });
+  }
+}
+
+function onRunningChanged() {
+  if (running.size > 1) exportOnEveryCallback.enable();
+  else exportOnEveryCallback.disable();
+  exportTestId();
+}
+
+/** Sets MERIDIAN_TEST_ID for child processes. */
+function exportTestId() {
+  const id = running.size > 0 ? (currentContext()?.run.node.id ?? "") : undefined;
+  for (const { env } of processes) {
+    if (id === undefined) Reflect.deleteProperty(env, "MERIDIAN_TEST_ID");
+    else if (env.MERIDIAN_TEST_ID !== id) Reflect.set(env, "MERIDIAN_TEST_ID", id);
+  }
+}
+
+/** @returns {Context | undefined} */
+function currentContext() {
+  const context = contexts.getStore();
+  // A server that an earlier test or hook has started works for the test that runs now.
+  if (context && !context.run.hasEnded) return context;
+  return running.size === 1 ? { run: [...running][0] } : undefined;
+}
+
+/**
+ * @param {string} hookKind Such as `beforeEach` or `after`.
+ * @returns {Phase}
+ */
+function phaseOfHook(hookKind) {
+  return hookKind.startsWith("before") ? "setup" : "teardown";
+}
+
+module.exports = { TestRun, currentContext, phaseOfHook, processes };

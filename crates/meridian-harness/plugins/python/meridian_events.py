@@ -1,0 +1,41 @@
+"""The events file, and what the plugins of this process know about the running test."""
+
+from __future__ import annotations
+
+import os
+
+PATH = os.environ["MERIDIAN_TEST_EVENTS"]
+ROOT = os.environ["MERIDIAN_TEST_ROOT"]
+SELECTION = os.environ.get("MERIDIAN_TEST_SELECTION")
+# The test that started this process, if one did.
+PARENT_TEST = os.environ.get("MERIDIAN_TEST_ID")
+
+current_test = PARENT_TEST
+test_files: set[str] = set()
+
+# These keep working while a test mocks the file system.
+_open, _write, _close, _remove = os.open, os.write, os.close, os.remove
+
+
+def write(event: str, **members: object) -> None:
+    import json
+
+    line = json.dumps({"event": event, **members}) + "\n"
+    try:
+        file = _open(PATH, os.O_WRONLY | os.O_APPEND)
+    except OSError:
+        # The run is over, and this is a daemon that it left behind.
+        return
+    try:
+        _write(file, line.encode())
+    finally:
+        _close(file)
+
+
+def may_retry_at_once(invocation: str) -> bool:
+    """Whether the request's last attempt failed by a fault that counts attempts and not time."""
+    try:
+        _remove(f"{PATH}.retry/{invocation}")
+    except OSError:
+        return False
+    return True

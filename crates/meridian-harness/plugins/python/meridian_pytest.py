@@ -1,0 +1,151 @@
+"""The pytest plugin that reports tests and runs only the selected ones."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from collections.abc import Generator, Iterator
+from pathlib import Path
+from typing import Any
+
+import meridian_events as events
+import pytest
+
+DETAILS_MAX = 8000
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if events.PARENT_TEST is not None:
+        return
+    config.pluginmanager.register(Reporter(), "meridian-reporter")
+    if events.SELECTION is not None:
+        tests = set(Path(events.SELECTION).read_text(encoding="utf-8").split("\n")) - {""}
+        config.pluginmanager.register(Selector(tests), "meridian-selector")
+        if hasattr(pytest, "version_tuple"):
+            config.pluginmanager.register(FileSelector(config, tests), "meridian-file-selector")
+        # A run has faults for many tests, so one failure must not end it.
+        config.option.maxfail = 0
+
+
+def id_of(item: pytest.Item) -> str:
+    return item.nodeid.replace("\n", " ")
+
+
+class Selector:
+    def __init__(self, tests: set[str]) -> None:
+        self.tests = tests
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(
+        self, config: pytest.Config, items: list[pytest.Item]
+    ) -> None:
+        config.hook.pytest_deselected(items=[it for it in items if id_of(it) not in self.tests])
+        items[:] = [it for it in items if id_of(it) in self.tests]
+
+
+class FileSelector:
+    """Saves the time to import files without a selected test. Needs pytest 7."""
+
+    def __init__(self, config: pytest.Config, tests: set[str]) -> None:
+        self.files = {config.rootpath / it.split("::")[0] for it in tests}
+        # IDs of tests outside the root directory do not begin with their path.
+        self.knows_files = all(it.is_file() for it in self.files)
+
+    def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
+        is_module = collection_path.suffix == ".py" and collection_path.name != "__init__.py"
+        is_needed = not self.knows_files or not is_module or collection_path in self.files
+        return None if is_needed else True
+
+
+class Reporter:
+    def __init__(self) -> None:
+        self.scope: dict[str, object] = {}
+        self.result: dict[str, object] = {}
+
+    def enter(self, phase: str, fixture: Any = None) -> None:
+        self.scope = {"test": events.current_test, "phase": phase}
+        if fixture is not None:
+            self.scope.update(fixture=fixture.argname, shared=fixture.scope != "function")
+        if events.current_test is not None:
+            events.write("enter", **self.scope)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
+        test = events.current_test = os.environ["MERIDIAN_TEST_ID"] = id_of(item)
+        events.test_files.add(os.path.realpath(getattr(item, "path", None) or item.fspath))
+        self.result = {"outcome": "passed"}
+        yield
+        events.write("end", test=test, **self.result)
+        events.current_test = None
+        os.environ.pop("MERIDIAN_TEST_ID", None)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_setup(self) -> Iterator[None]:
+        self.enter("setup")
+        yield
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_call(self) -> Iterator[None]:
+        self.enter("body")
+        yield
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_teardown(self) -> Iterator[None]:
+        self.enter("teardown")
+        yield
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, fixturedef: Any) -> Iterator[None]:
+        is_setup = self.scope.get("phase") == "setup"
+        if is_setup:
+            self.enter("setup", fixturedef)
+        yield
+        if is_setup:
+            self.enter("setup")
+        # The last finalizer runs first, so this one precedes the fixture's own teardown.
+        fixturedef.addfinalizer(lambda: self.enter_teardown_of(fixturedef))
+
+    def enter_teardown_of(self, fixture: Any) -> None:
+        if self.scope.get("phase") == "teardown":
+            self.enter("teardown", fixture)
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+        report = (yield).get_result()
+        if self.result.get("outcome") == "failed":
+            return
+        if report.skipped:
+            self.result = {"outcome": "skipped"}
+        elif report.failed:
+            error = call.excinfo.value if call.excinfo else None
+            details = describe(error, report) if error else str(report.longrepr)
+            message = details.split("\n")[0]
+            self.result = {
+                "outcome": "failed",
+                "phase": "body" if call.when == "call" else call.when,
+                "message": message,
+                "details": details[:DETAILS_MAX],
+                "timed_out": message.startswith("Failed: Timeout"),
+            }
+
+
+def describe(error: BaseException, report: pytest.TestReport) -> str:
+    """An error and its causes, outermost first."""
+    lines: list[str] = []
+    pending, seen = [error], set()
+    while pending:
+        error = pending.pop(0)
+        if id(error) in seen:
+            continue
+        seen.add(id(error))
+        lines.append(f"{type(error).__name__}: {error}")
+        response = getattr(error, "response", None)
+        if isinstance(response, dict):
+            lines.append(f"request ID {response.get('ResponseMetadata', {}).get('RequestId')}")
+        if isinstance(error, subprocess.CalledProcessError):
+            lines.append(str(error.stderr or error.output or report.capstderr))
+        members = getattr(error, "exceptions", None)
+        causes = [error.__cause__ or error.__context__]
+        causes += members if isinstance(members, (list, tuple)) else []
+        pending += [it for it in causes if isinstance(it, BaseException)]
+    return "\n".join(lines)

@@ -1,0 +1,64 @@
+#!/bin/sh
+# Runs a test binary of `go test` or `cargo test`, one test at a time, with its verbose output in
+# a log that the harness follows. Any other program runs unchanged.
+set -u
+
+binary=$1
+case $binary in
+*.test) runner=go ;;
+*/deps/*) runner=libtest ;;
+*) exec "$@" ;;
+esac
+# nextest starts each test itself, and reads its output.
+if [ -z "${MERIDIAN_TEST_EVENTS-}" ] || [ -n "${MERIDIAN_TEST_ID-}${NEXTEST-}" ]; then
+    exec "$@"
+fi
+shift
+
+if [ "$runner" = go ]; then
+    suite=$(pwd -P)
+    suite=${suite#"$MERIDIAN_TEST_ROOT"/}
+    [ "$suite" != "$MERIDIAN_TEST_ROOT" ] || suite=.
+    set -- -test.v=true "$@" -test.parallel=1
+else
+    suite=${binary##*/}
+    suite=${suite%-*}
+    for argument; do
+        shift
+        case $argument in -q | --quiet) ;; *) set -- "$@" "$argument" ;; esac
+    done
+    export RUST_TEST_THREADS=1 RUST_TEST_NOCAPTURE=1
+fi
+
+if [ -n "${MERIDIAN_TEST_SELECTION-}" ]; then
+    tests=$(PREFIX=$suite:: awk 'index($0, ENVIRON["PREFIX"]) == 1 {
+        print substr($0, length(ENVIRON["PREFIX"]) + 1) }' "$MERIDIAN_TEST_SELECTION")
+    [ -n "$tests" ] || exit 0
+    if [ "$runner" = go ]; then
+        # The user's own pattern still chooses among the subtests.
+        subtests=
+        for argument; do
+            case $argument in -test.run=*/*) subtests=/${argument#*/} ;; esac
+        done
+        set -- "$@" "-test.run=^($(printf %s "$tests" | tr '\n' '|'))\$$subtests"
+    else
+        set -f
+        # shellcheck disable=SC2086 # Each name is one argument.
+        set -- --include-ignored --exact $tests
+    fi
+fi
+
+# Go runs packages in parallel, and a call can be attributed only while one test runs.
+log=$MERIDIAN_TEST_EVENTS.$runner
+until mkdir "$log.lock" 2>/dev/null; do
+    [ -e "$log" ] || exit 1
+    sleep 0.05
+done
+trap 'rmdir "$log.lock"' EXIT
+echo "meridian-suite: $suite" >>"$log"
+start=$(wc -c <"$log")
+MERIDIAN_TEST_ID=$suite "$binary" "$@" >>"$log" 2>&1
+status=$?
+tail -c +$((start + 1)) "$log"
+printf '\nmeridian-suite-end\n' >>"$log"
+exit $status

@@ -144,7 +144,8 @@ impl Door {
         let credential = Credential::parse(head.headers.get(AUTHORIZATION))?;
         let holder = self.holder(&credential, (head, body))?;
         let region: RegionName = credential.region.parse().map_err(|_| no_such_region())?;
-        let caller = holder.caller(&credential, &region, (head, body), request_id)?;
+        let mut caller = holder.caller(&credential, &region, (head, body), request_id)?;
+        caller.invocation = self.invocation(&head.headers);
         let id = credential.access_key_id;
         let identity = user_identity(Some(&caller), Some(id), self.authentication.role_arn(id));
         let user_id = identity["principalId"].as_str().unwrap_or_default();

@@ -9,9 +9,13 @@ pub(crate) mod isolate;
 mod process;
 
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::test_runner::Plugins;
 
 pub use env::AppEnv;
-pub use process::{Exit, spawn};
+pub use process::{Exit, run_shell, spawn};
 pub(crate) use process::{original_limits, run_process};
 
 /// How the application is run.
@@ -26,8 +30,11 @@ pub struct AppOptions {
     /// A run without any call may pass.
     pub allow_no_calls: bool,
     pub output: Output,
-    /// More environment variables.
-    pub variables: Vec<(String, String)>,
+    /// Records a trace with these plugins. A scenario that names tests installs its own otherwise.
+    pub plugins: Option<Arc<Plugins>>,
+    /// With plugins: ends the command if no test starts or ends, and no test fault affects a call,
+    /// for this long.
+    pub stall_limit: Option<Duration>,
 }
 
 /// Where the application's output goes.

@@ -1,14 +1,17 @@
 //! The clusters that a run starts: the shared one, and those that single tests lease.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::Context;
 use futures::FutureExt;
 use meridian_emulators::reset::reset_others;
+use meridian_judge::call::BYSTANDER;
 use meridian_kms::RegionName;
-use meridian_node::{OtherServices, RunningCluster, Snapshot, UpOptions, Verdict};
+use meridian_node::{
+    Bystander, Interception, OtherServices, RunningCluster, Snapshot, UpOptions, Verdict,
+};
 use meridian_scenario::Scenario;
 use serde::Deserialize;
 use tokio::sync::{Mutex, RwLock};
@@ -20,6 +23,7 @@ use crate::plan::ClusterOptions;
 use crate::runner::OnEvent;
 use crate::shared_faults::SharedFaults;
 use crate::timeline::CallTriggers;
+use crate::tracer::Tracer;
 
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -55,6 +59,7 @@ pub(crate) struct ClusterSettings {
     pub directory: PathBuf,
     pub faults: Arc<Mutex<SharedFaults>>,
     pub triggers: Arc<CallTriggers>,
+    pub tracer: Option<Arc<Tracer>>,
     pub on_event: OnEvent,
 }
 
@@ -199,7 +204,7 @@ impl ClusterSettings {
         env.set.extend(proxy.iter().flat_map(AwsProxy::variables));
 
         cluster.bystander().set_seed(self.scenario.seed);
-        self.triggers.install(&cluster.bystander(), number);
+        self.intercept_calls(cluster.bystander(), number);
         let faults = Arc::downgrade(&self.faults);
         cluster.after_reset(Arc::new(move || {
             let faults = faults.upgrade();
@@ -224,6 +229,33 @@ impl ClusterSettings {
             running: RwLock::new(Some(cluster)),
             _proxy: proxy,
         })
+    }
+
+    /// Shows the application's calls to the timeline and then to the tracer, if either needs them.
+    fn intercept_calls(&self, cluster: Bystander, number: usize) {
+        if self.triggers.is_empty() && self.tracer.is_none() {
+            return;
+        }
+        // The tracer holds the cluster, which must not hold the tracer.
+        let (triggers, tracer) = (
+            self.triggers.clone(),
+            self.tracer.as_ref().map(Arc::downgrade),
+        );
+        if let Some(tracer) = &self.tracer {
+            tracer.add_cluster(number, cluster.clone());
+        }
+        cluster.before_each_call(Arc::new(move |call| {
+            let held = triggers.hold(number, &call);
+            let tracer = tracer.as_ref().and_then(Weak::upgrade);
+            async move {
+                held.await;
+                match tracer.filter(|_| call.invocation.as_deref() != Some(BYSTANDER)) {
+                    Some(tracer) => tracer.intercept(number, call).await,
+                    None => Interception::default(),
+                }
+            }
+            .boxed()
+        }));
     }
 
     fn up_options(&self, request: &LeaseRequest, history: &Path) -> anyhow::Result<UpOptions> {

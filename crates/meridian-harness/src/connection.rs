@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 
-use anyhow::anyhow;
+use anyhow::{Context, anyhow};
+use meridian_kms::{KeyRef, Operation, Request, Response};
 use meridian_node::{Bystander, RunningCluster};
 use meridian_proto::v1::{AddFaultRequest, Fault};
 
@@ -71,6 +72,21 @@ impl Connection {
         let added = local.add_fault(fault).await;
         added.map_err(|status| anyhow!("{}", status.message()))
     }
+}
+
+/// Calls an operation that needs only a key, as the root user of the key's account. The inner error
+/// is the region's refusal.
+pub(crate) async fn call_as_key_owner(
+    cluster: &Bystander,
+    region: &str,
+    operation: &str,
+    key: KeyRef,
+) -> anyhow::Result<Result<Response, String>> {
+    let operation = Operation::from_name(operation).context("unknown operation")?;
+    let body = serde_json::json!({ "KeyId": key.id.to_string() }).to_string();
+    let request = Request::decode_json(operation, &serde_json::from_str(&body)?)?;
+    let answer = cluster.call(&region.parse()?, key.account, request).await;
+    Ok(answer.map_err(|error| error.to_string()))
 }
 
 /// The address at which this machine reaches a listener.

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_chaos::{At, Effect, Profile, short_key_name};
 use meridian_proto::v1::Fault;
-use meridian_scenario::{Action, Bindings, CallEnd, Ending, Step, StepRecord, Trigger};
+use meridian_scenario::{Action, Bindings, CallEnd, Ending, Step, StepRecord, TestFault, Trigger};
 use serde::Serialize;
 
 use crate::histories::Analysis;
 use crate::plan::Plan;
 use crate::timeline::CallTriggers;
+use crate::trace::Trace;
+use crate::tracer::FAULT_ID_PREFIX;
 
 /// One fault of the plan, or all faults of one kind that the application injected itself.
 #[derive(Clone, Debug, Serialize)]
@@ -29,10 +31,11 @@ pub(crate) struct FaultEvidence<'a> {
     pub analysis: &'a Analysis,
     pub bindings: &'a Bindings,
     pub triggers: &'a CallTriggers,
+    pub trace: &'a Trace,
 }
 
 impl FaultEvidence<'_> {
-    /// The faults of the timeline in its order, then those of the application. A profile is not
+    /// The faults of the timeline in its order, the test faults, then those of the application. A profile is not
     /// listed.
     pub fn results(&self) -> Vec<FaultResult> {
         let timeline = &self.plan.scenario.timeline;
@@ -47,7 +50,9 @@ impl FaultEvidence<'_> {
             .collect();
         let mut by_kind: BTreeMap<&str, u64> = BTreeMap::new();
         for fault in &self.analysis.application.faults {
-            if !planned_ids.contains(fault.id.as_str()) && Profile::of_fault(&fault.id).is_none() {
+            let is_planned =
+                planned_ids.contains(fault.id.as_str()) || fault.id.starts_with(FAULT_ID_PREFIX);
+            if !is_planned && Profile::of_fault(&fault.id).is_none() {
                 *by_kind.entry(&fault.kind).or_default() += fault.affected_calls;
             }
         }
@@ -57,7 +62,27 @@ impl FaultEvidence<'_> {
             affected_calls: calls,
             warning: None,
         });
-        planned.chain(injected).collect()
+        let test_faults = self.plan.scenario.test_faults.iter().enumerate();
+        let test_faults = test_faults.map(|(index, fault)| self.of_test_fault(index, fault));
+        planned.chain(test_faults).chain(injected).collect()
+    }
+
+    fn of_test_fault(&self, index: usize, fault: &TestFault) -> FaultResult {
+        let began = self.trace.triggers.get(index).is_some_and(Option::is_some);
+        let requests = self.trace.requests.iter();
+        let affected = requests.filter(|it| began && it.faults.contains(&index));
+        let (fault, affected_calls) = (fault.words(), affected.count() as u64);
+        let problem = match (began, affected_calls) {
+            (false, _) => Some("never began: the test made no such call, or its key was unusable"),
+            (true, 0) => Some("affected no call"),
+            (true, _) => None,
+        };
+        FaultResult {
+            warning: problem.map(|it| format!("the fault `{fault}` {it}")),
+            fault,
+            began,
+            affected_calls,
+        }
     }
 
     fn of_step(&self, index: usize, step: &Step) -> Option<FaultResult> {

@@ -57,15 +57,6 @@ impl FaultStep {
         let text = text.to_owned();
         Ok(FaultStep { text, step })
     }
-
-    /// Lets KMS refuse the step's call. Without this, a refusal ends the run with an error.
-    #[must_use]
-    pub fn allow_refusal(mut self) -> FaultStep {
-        if let Action::Call { expect, .. } = &mut self.step.action {
-            *expect = Expectation::Any;
-        }
-        self
-    }
 }
 
 fn parse_trigger(when: &str) -> Result<Trigger, String> {

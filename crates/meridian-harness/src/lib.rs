@@ -11,6 +11,7 @@ pub mod call_failed;
 pub mod client;
 pub mod limits;
 pub mod signing;
+pub mod trace;
 
 mod clusters;
 mod connection;
@@ -24,7 +25,10 @@ mod plan;
 mod result;
 mod runner;
 mod shared_faults;
+mod test_faults;
+mod test_runner;
 mod timeline;
+mod tracer;
 
 pub use connection::Connection;
 pub use error::{Advice, Interrupted, advice};
@@ -34,4 +38,5 @@ pub use interrupt::Interrupt;
 pub use plan::{ClusterOptions, Plan, Target};
 pub use result::{RunResult, Status, step_cases};
 pub use runner::{Control, Event, OnEvent, run};
+pub use test_runner::Plugins;
 pub use timeline::RunState;

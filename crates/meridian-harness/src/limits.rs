@@ -14,6 +14,20 @@ pub fn cases(limits: &[Limit], application: &Application) -> Vec<Case> {
 
 /// Why the limit is not met: nothing was measured, or the first operation in a region that breaks it.
 fn failure(limit: &Limit, application: &Application) -> Option<String> {
+    match limit.what {
+        LimitKind::KeysLeft(most) => {
+            let left = application.keys_left;
+            return (left > most).then(|| format!("{left} keys are left"));
+        }
+        LimitKind::ReplicasCanDecrypt => {
+            let risk = application.at_risk.iter().find(|it| it.replicated > 0)?;
+            let (region, count) = (&risk.region, risk.replicated);
+            return Some(format!(
+                "ciphertexts open only in {region}, though other regions have their key ({count})"
+            ));
+        }
+        LimitKind::Answered(_) | LimitKind::RecoversWithin(_) => {}
+    }
     let wanted = limit.operation.map(|it| it.name());
     let is_measured = |it: &&OperationSummary| wanted.is_none_or(|name| name == it.operation);
     let mut measured = application.operations.iter().filter(is_measured).peekable();
@@ -40,6 +54,7 @@ fn broken(limit: &LimitKind, it: &OperationSummary) -> Option<String> {
             let took = meridian_scenario::Span::of_ms(it.recovery_ms);
             format!("{operation} in {region} was answered again after {took}")
         }),
+        LimitKind::KeysLeft(_) | LimitKind::ReplicasCanDecrypt => None,
     }
 }
 

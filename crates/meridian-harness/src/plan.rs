@@ -95,6 +95,8 @@ impl Plan {
             pace: Span::default(),
             workload: None,
             run: Vec::new(),
+            tests: Vec::new(),
+            test_faults: Vec::new(),
             limits: Vec::new(),
             invariants: Vec::new(),
             expect: ExpectedVerdict::Pass,

@@ -9,6 +9,7 @@ use serde::Serialize;
 use crate::app::Exit;
 use crate::fault_results::FaultResult;
 use crate::histories::Histories;
+use crate::trace::Trace;
 
 /// Why an application may have made no call.
 const NO_CALLS_CAUSES: [&str; 4] = [
@@ -45,6 +46,8 @@ pub struct RunResult {
     pub faults: Vec<FaultResult>,
     /// The scenario's keys with their IDs.
     pub keys: Vec<(String, String)>,
+    /// Empty unless the run had plugins.
+    pub trace: Trace,
     pub(crate) interrupted: bool,
     pub(crate) allow_no_calls: bool,
     pub(crate) histories: Option<Histories>,

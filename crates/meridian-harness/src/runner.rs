@@ -11,6 +11,7 @@ use meridian_scenario::action::Heal;
 use meridian_scenario::outcome::{Driver, Fired};
 use meridian_scenario::{ScenarioResult, StepRecord};
 use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinSet;
 
 use crate::app::isolate::inject_plugin;
 use crate::app::{AppEnv, env_var, original_limits};
@@ -25,7 +26,10 @@ use crate::limits;
 use crate::plan::{ClusterOptions, Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::shared_faults::SharedFaults;
+use crate::test_runner::{Plugins, RunnerFiles};
 use crate::timeline::{CallTriggers, HeldCall, RunState, TaskContext, Timeline, TimelineResult};
+use crate::trace::Trace;
+use crate::tracer::Tracer;
 
 /// How long the regions may take to agree at the end of a scenario.
 const SCENARIO_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -101,13 +105,25 @@ impl Runner<'_> {
         cluster: &Connection,
         held: HeldCalls,
     ) -> anyhow::Result<RunResult> {
+        anyhow::ensure!(
+            !self.plan.scenario.names_tests(),
+            "`tests` and `test_faults` need a cluster that the run starts itself"
+        );
         let mut faults = self.faults.lock().await;
         faults.add_cluster(cluster.clone()).await?;
         drop(faults);
         let env = AppEnv::with_test_credentials(cluster.client.endpoint());
-        let timeline = self.run_timeline(env, None, held).await?;
+        let timeline = self
+            .run_timeline(env, None, held, std::future::pending())
+            .await?;
         let outcome = self.outcome(&timeline);
-        Ok(self.result(outcome, &timeline, Analysis::default(), None))
+        Ok(self.result(
+            outcome,
+            &timeline,
+            Analysis::default(),
+            None,
+            Trace::default(),
+        ))
     }
 
     async fn on_new_cluster(
@@ -118,6 +134,17 @@ impl Runner<'_> {
         original_limits();
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
+        let plugins = self.plugins().await?;
+        let mut plugin_env = AppEnv::default();
+        let tracer = match &plugins {
+            None => None,
+            Some(_) => {
+                let scenario = &self.plan.scenario;
+                let files = RunnerFiles::create(directory.path(), &scenario.tests)?;
+                files.add_to(&mut plugin_env);
+                Some(Tracer::new(&scenario.test_faults, files))
+            }
+        };
         let start = Clusters::start(ClusterSettings {
             options: options.clone(),
             scenario: self.plan.scenario.clone(),
@@ -125,6 +152,7 @@ impl Runner<'_> {
             directory: directory.path().to_owned(),
             faults: self.faults.clone(),
             triggers: self.triggers.clone(),
+            tracer: tracer.clone(),
             on_event: self.control.on_event.clone(),
         });
         let (clusters, shared) = self.unless_interrupted(0, start).await?;
@@ -132,11 +160,26 @@ impl Runner<'_> {
         (self.control.on_event)(Event::ClusterStarted(&shared.endpoint));
         let judged = async {
             let server = LeaseServer::start(clusters.clone()).await?;
-            let env = self.app_env(&shared, &server, directory.path())?;
-            let timeline = self.run_timeline(env, Some(&clusters), held).await?;
-            drop(server);
+            let mut env = self.app_env(&shared, &server, directory.path())?;
+            env.set.extend(plugin_env.set);
+            env.unset.extend(plugin_env.unset);
+            let mut polling = JoinSet::new();
+            if let (Some(plugins), Some(tracer)) = (&plugins, &tracer) {
+                plugins.add_to(&mut env);
+                polling.spawn(tracer.clone().poll(self.plan.app.stall_limit));
+            }
+            let stalled = async {
+                if polling.join_next().await.is_none() {
+                    std::future::pending().await
+                }
+            };
+            let timeline = self
+                .run_timeline(env, Some(&clusters), held, stalled)
+                .await?;
+            drop((server, polling));
+            let trace = tracer.as_ref().map(|it| it.finish()).unwrap_or_default();
             let requests = self.control.interrupt.count().min(1);
-            let judge = self.judge(&clusters, timeline, directory);
+            let judge = self.judge(&clusters, timeline, directory, trace);
             self.unless_interrupted(requests, judge).await
         };
         let judged = judged.await;
@@ -144,6 +187,16 @@ impl Runner<'_> {
             member.stop().await;
         }
         judged
+    }
+
+    /// The plugins, if the run records a trace.
+    async fn plugins(&self) -> anyhow::Result<Option<Arc<Plugins>>> {
+        Ok(
+            match (&self.plan.app.plugins, self.plan.scenario.names_tests()) {
+                (None, true) => Some(Arc::new(Plugins::install(&self.plan.command).await?)),
+                (given, _) => given.clone(),
+            },
+        )
     }
 
     /// Gives up on `work` when there have been more than `requests` requests to stop.
@@ -175,7 +228,6 @@ impl Runner<'_> {
             // A reset of the shared cluster would remove the scenario's keys.
             inject_plugin(&mut env, directory, !self.plan.scenario.keys.is_empty())?;
         }
-        env.set.extend(self.plan.app.variables.iter().cloned());
         Ok(env)
     }
 
@@ -185,6 +237,7 @@ impl Runner<'_> {
         env: AppEnv,
         clusters: Option<&Clusters>,
         held: HeldCalls,
+        stalled: impl Future<Output = ()>,
     ) -> anyhow::Result<TimelineResult> {
         let shared = self.faults.lock().await.cluster(0);
         let names = self.plan.scenario.topology.regions.iter();
@@ -197,7 +250,7 @@ impl Runner<'_> {
             env: Arc::new(env),
         };
         let timeline = Timeline::new(self.plan, self.control, context, clusters);
-        let timeline = timeline.run(held).await;
+        let timeline = timeline.run(held, stalled).await;
         self.faults.lock().await.heal(&Heal::All).await?;
         timeline
     }
@@ -208,6 +261,7 @@ impl Runner<'_> {
         clusters: &Clusters,
         timeline: TimelineResult,
         directory: tempfile::TempDir,
+        trace: Trace,
     ) -> anyhow::Result<RunResult> {
         let timeout = match (self.control.interrupt.count(), self.plan.ends_with_command) {
             (1.., _) => Duration::ZERO,
@@ -238,7 +292,7 @@ impl Runner<'_> {
         };
         let analyze = tokio::task::spawn_blocking(move || (histories.analyze(), histories));
         let (analysis, histories) = analyze.await?;
-        Ok(self.result(outcome, &timeline, analysis?, Some(histories)))
+        Ok(self.result(outcome, &timeline, analysis?, Some(histories), trace))
     }
 
     /// The outcome without a verdict.
@@ -271,6 +325,7 @@ impl Runner<'_> {
         timeline: &TimelineResult,
         analysis: Analysis,
         histories: Option<Histories>,
+        trace: Trace,
     ) -> RunResult {
         let (scenario, bindings) = (&self.plan.scenario, self.control.state.bindings());
         let outcome = outcome.judged(scenario);
@@ -280,6 +335,7 @@ impl Runner<'_> {
             analysis: &analysis,
             bindings: &bindings,
             triggers: &self.triggers,
+            trace: &trace,
         };
         let mut steps = step_cases(&outcome);
         // The first step of this name is the application, which has its own verdict.
@@ -301,6 +357,7 @@ impl Runner<'_> {
             outcome,
             steps,
             histories,
+            trace,
         }
     }
 }

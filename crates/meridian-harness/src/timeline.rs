@@ -89,18 +89,21 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    /// Runs until the timeline is over or the run is interrupted. No process is left afterwards.
+    /// Runs until the timeline is over, the application has stalled or the run is interrupted. No
+    /// process is left afterwards.
     ///
     /// # Errors
     /// The application or a fault from the command line cannot be started.
     pub async fn run(
         mut self,
         mut held: mpsc::UnboundedReceiver<HeldCall>,
+        stalled: impl Future<Output = ()>,
     ) -> anyhow::Result<TimelineResult> {
         let interrupt = &self.control.interrupt;
         let (done, reason) = tokio::select! {
             biased;
             () = interrupt.exceeds(0) => (Ok(()), Exit::Interrupted),
+            () = stalled => (Ok(()), Exit::TimedOut),
             done = self.run_steps(&mut held) => (done, Exit::TimedOut),
         };
         drop(held);

@@ -3,8 +3,8 @@
 
 use std::io;
 
+use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesText, Event};
-use quick_xml::{Reader, Writer, XmlVersion};
 
 use crate::run::{Case, PromiseStatus, Run, seconds};
 
@@ -122,36 +122,6 @@ pub fn junit_cases(name: &str, cases: &[Case], not_tried: &[String]) -> String {
     })
 }
 
-/// The names of the tests that failed, out of the JUnit XML that a test runner has written; what is
-/// no such XML has none.
-pub fn failed_tests(xml: &str) -> Vec<String> {
-    let (mut failed, mut name) = (Vec::new(), String::new());
-    let mut reader = Reader::from_str(xml);
-    while let Ok(event) = reader.read_event() {
-        match event {
-            Event::Start(it) if it.name().as_ref() == "testcase" => {
-                let value = |wanted: &str| {
-                    let value = it.try_get_attribute(wanted).ok()??;
-                    let value = value.normalized_value(XmlVersion::Implicit1_0).ok()?;
-                    Some(value.into_owned())
-                };
-                let file = value("file").or_else(|| value("classname"));
-                let test = value("name").unwrap_or_default();
-                name = file.map_or(test.clone(), |file| format!("{file}::{test}"));
-            }
-            Event::Start(it) | Event::Empty(it)
-                if matches!(it.name().as_ref(), "failure" | "error") =>
-            {
-                failed.push(name.clone());
-            }
-            Event::Eof => break,
-            _ => {}
-        }
-    }
-    failed.dedup();
-    failed
-}
-
 fn failure(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     let Some(violation) = &run.verdict.violation else {
         return Ok(());
@@ -176,19 +146,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_names_of_failed_tests_are_read_as_pytest_writes_them() {
-        let xml = r#"<testsuites><testsuite>
-            <testcase classname="tests.test_a" name="test_good" file="tests/test_a.py"/>
-            <testcase classname="tests.test_a" name="test_bad[&quot;x&quot;]" file="tests/test_a.py">
-              <failure message="no">text</failure></testcase>
-            <testcase classname="suite" name="breaks"><error/></testcase>
-            </testsuite></testsuites>"#;
-        let failed = ["tests/test_a.py::test_bad[\"x\"]", "suite::breaks"];
-        assert_eq!(failed_tests(xml), failed);
-        assert_eq!(failed_tests("no XML"), Vec::<String>::new());
-    }
-
-    #[test]
     fn cases_alone_say_what_was_not_tried() {
         let cases = [Case {
             name: "a <cut>".into(),
@@ -199,7 +156,7 @@ mod tests {
             xml.contains(r#"tests="2" failures="1" errors="0" skipped="1""#),
             "{xml}"
         );
-        assert_eq!(failed_tests(&xml), ["application::a <cut>"]);
+        assert!(xml.contains(r#"name="a &lt;cut&gt;">"#), "{xml}");
         assert!(xml.contains(r#"<skipped message="not tried"/>"#), "{xml}");
     }
 }

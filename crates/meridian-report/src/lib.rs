@@ -26,5 +26,5 @@ pub use application::{
 pub use console::Console;
 pub use html::{html, write_json_and_html};
 pub use json::json;
-pub use junit::{failed_tests, junit, junit_cases};
+pub use junit::{junit, junit_cases};
 pub use run::{Case, Run};

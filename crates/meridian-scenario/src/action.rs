@@ -159,7 +159,7 @@ impl Action {
     }
 }
 
-fn regions_of(fault: &v1::Fault) -> Vec<String> {
+pub(crate) fn regions_of(fault: &v1::Fault) -> Vec<String> {
     let region = |end: &String| end.split('/').next().unwrap_or_default().to_owned();
     let mut regions = match &fault.at {
         Some(At::Link(link)) => vec![region(&link.from), region(&link.to)],

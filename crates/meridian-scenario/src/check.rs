@@ -10,6 +10,7 @@ use crate::names::Names;
 use crate::scenario::{ExpectedVerdict, Origin, Scenario};
 
 mod steps;
+mod test_faults;
 
 /// What is wrong, and the path to it.
 pub(crate) type MistakeAt = (Vec<String>, String);
@@ -27,6 +28,7 @@ pub(crate) fn mistakes(scenario: &Scenario, words: &BTreeSet<String>) -> Vec<Mis
     check.names.allow(words);
     check.whole();
     check.keys();
+    check.tests();
     for (index, step) in scenario.timeline.iter().enumerate() {
         check.path = vec!["timeline".into(), index.to_string()];
         check.step(index, step);
@@ -73,6 +75,8 @@ impl<'a> Check<'a> {
         } else if scenario.timeline.is_empty()
             && scenario.workload.is_none()
             && scenario.run.is_empty()
+            && scenario.limits.is_empty()
+            && !scenario.names_tests()
         {
             self.wrong(
                 &[],

@@ -31,6 +31,7 @@ pub mod seed;
 pub mod span;
 pub mod step;
 pub mod task;
+pub mod test_fault;
 pub mod view;
 pub mod writing;
 
@@ -58,5 +59,6 @@ pub use scenario::Scenario;
 pub use span::Span;
 pub use step::{Step, Trigger};
 pub use task::{Due, Task};
+pub use test_fault::{Phase, TestEffect, TestFault};
 pub use view::View;
 pub use writing::write;

@@ -27,6 +27,10 @@ pub enum LimitKind {
     Answered(f64),
     /// So long after a fault has ended, requests are answered again.
     RecoversWithin(Span),
+    /// At the end, at most so many keys exist that are not pending deletion.
+    KeysLeft(usize),
+    /// No ciphertext opens in only one region of a key that has replicas.
+    ReplicasCanDecrypt,
 }
 
 impl FromStr for Limit {
@@ -42,6 +46,12 @@ impl FromStr for Limit {
                 .filter(|share| (0.0..=100.0).contains(share))
                 .map(LimitKind::Answered),
             ["recovers", "within", span] => span.parse().ok().map(LimitKind::RecoversWithin),
+            ["at", "most", count, "keys" | "key", "left"] if operation.is_none() => {
+                count.parse().ok().map(LimitKind::KeysLeft)
+            }
+            ["replicas", "can", "decrypt"] if operation.is_none() => {
+                Some(LimitKind::ReplicasCanDecrypt)
+            }
             _ => None,
         };
         let what = what.ok_or_else(|| {
@@ -67,6 +77,8 @@ impl fmt::Display for Limit {
         match &self.what {
             LimitKind::Answered(share) => write!(f, "answered {share}%"),
             LimitKind::RecoversWithin(span) => write!(f, "recovers within {span}"),
+            LimitKind::KeysLeft(count) => write!(f, "at most {count} keys left"),
+            LimitKind::ReplicasCanDecrypt => f.write_str("replicas can decrypt"),
         }
     }
 }
@@ -81,6 +93,8 @@ mod tests {
             "Decrypt answered 99.9%",
             "answered 100%",
             "Encrypt recovers within 5s",
+            "at most 2 keys left",
+            "replicas can decrypt",
         ] {
             assert_eq!(text.parse::<Limit>().unwrap().to_string(), text);
         }

@@ -10,7 +10,7 @@ use serde_path_to_error::Segment;
 use crate::action::Action;
 use crate::check;
 use crate::places::{self, LineColumn, Places};
-use crate::scenario::{Scenario, VERSION};
+use crate::scenario::{Scenario, VERSION, VERSION_WITH_TESTS};
 use crate::span::Span;
 use crate::step::Trigger;
 
@@ -62,9 +62,13 @@ pub fn read_with(text: &str, rewrite: fn(&mut Value)) -> Result<Scenario, Vec<Mi
         places::read(text).map_err(|(place, what)| vec![Mistake::at(place, what)])?;
     rewrite(&mut value);
     if let Some(version) = value.get("version").and_then(Value::as_u64)
-        && version != u64::from(VERSION)
+        && ![VERSION, VERSION_WITH_TESTS]
+            .map(u64::from)
+            .contains(&version)
     {
-        let what = format!("version {version} is not known; this release reads version {VERSION}");
+        let what = format!(
+            "version {version} is not known; this release reads version {VERSION} and version {VERSION_WITH_TESTS}"
+        );
         return Err(vec![Mistake::at(places.of(&["version".into()]), what)]);
     }
     let mut shape = Shape::default();

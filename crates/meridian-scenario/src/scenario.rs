@@ -8,15 +8,20 @@ use crate::limit::Limit;
 use crate::numbers::Numbers;
 use crate::span::Span;
 use crate::step::{Step, Trigger};
+use crate::test_fault::TestFault;
 
-/// The version of the format that this release reads.
+/// The version of a file that names no tests.
 pub const VERSION: u32 = 1;
+
+/// The version that adds `tests` and `test_faults`. No file has the number 2: it stands for the
+/// faults of 909de28, whose files say 1.
+pub const VERSION_WITH_TESTS: u32 = 3;
 
 /// A timed story about a cluster.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// The version of this format: 1.
+    /// The version of this format: 1, or 3 with `tests` or `test_faults`.
     pub version: u32,
     /// A short name in small letters and hyphens.
     pub name: String,
@@ -48,6 +53,12 @@ pub struct Scenario {
     /// both are. It needs a real cluster.
     #[serde(default)]
     pub run: Vec<String>,
+    /// The IDs of the only tests that the command runs; all of its tests when left out.
+    #[serde(default)]
+    pub tests: Vec<String>,
+    /// Faults that start at a call of a test, and end with that test.
+    #[serde(default)]
+    pub test_faults: Vec<TestFault>,
     /// What the application may lose: `Decrypt answered 99.9%`, `recovers within 5s`.
     #[serde(default)]
     pub limits: Vec<Limit>,
@@ -70,7 +81,13 @@ impl Scenario {
     /// Does it say something that only a real application can do?
     pub fn needs_application(&self) -> bool {
         let waits = |step: &Step| matches!(step.trigger, Trigger::Before(_));
-        !self.run.is_empty() || !self.limits.is_empty() || self.timeline.iter().any(waits)
+        let has_command = !self.run.is_empty() || self.names_tests();
+        has_command || !self.limits.is_empty() || self.timeline.iter().any(waits)
+    }
+
+    /// Does it need to know which test makes each call?
+    pub fn names_tests(&self) -> bool {
+        !self.tests.is_empty() || !self.test_faults.is_empty()
     }
 }
 

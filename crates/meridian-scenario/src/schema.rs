@@ -8,7 +8,7 @@ use crate::scenario::Scenario;
 /// The schema.
 pub fn schema() -> Value {
     let mut schema = schemars::schema_for!(Scenario).to_value();
-    schema["title"] = "Meridian scenario, version 1".into();
+    schema["title"] = "Meridian scenario".into();
     schema
 }
 

@@ -1,8 +1,8 @@
-//! A run of the simulator as a scenario file.
+//! Writes scenario files: a run of the simulator, or a finding of a hunt.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::scenario::{Drawn, ExpectedVerdict, VERSION};
+use crate::scenario::{Drawn, ExpectedVerdict, Scenario, VERSION, VERSION_WITH_TESTS};
 use crate::span::Span;
 
 /// The text of a file that runs it again and expects the same of the judge.
@@ -29,6 +29,34 @@ pub fn write(name: &str, about: &str, drawn: &Drawn, expect: &ExpectedVerdict) -
         }
     }
     text + &format!("expect: {expect}\n")
+}
+
+/// The text of a file with a scenario's name, regions, tests, test faults and limits.
+pub fn write_test_faults(scenario: &Scenario) -> String {
+    let (name, about) = (json!(scenario.name), json!(scenario.about));
+    let topology = flow(&json!({"regions": scenario.topology.regions}));
+    let mut text = format!(
+        "version: {VERSION_WITH_TESTS}\nname: {name}\nabout: {about}\ntopology: {topology}\n"
+    );
+    let limits: Vec<String> = scenario.limits.iter().map(ToString::to_string).collect();
+    for (field, items) in [("tests", &scenario.tests), ("limits", &limits)] {
+        if !items.is_empty() {
+            text += &format!("{field}: {}\n", flow(&json!(items)));
+        }
+    }
+    if !scenario.test_faults.is_empty() {
+        text += "test_faults:\n";
+    }
+    for fault in &scenario.test_faults {
+        let fault = json!(fault);
+        let fields = "test phase fixture in region operation call effect until for".split(' ');
+        let fields = fields.filter(|name| !fault[name].is_null());
+        let lines: Vec<String> = fields
+            .map(|name| format!("{name}: {}", flow(&fault[name])))
+            .collect();
+        text += &format!("  - {}\n", lines.join("\n    "));
+    }
+    text
 }
 
 /// What people look for first in a line.

@@ -22,7 +22,7 @@ fn assert_file(name: &str, wanted: &str) {
 
 #[test]
 fn scenarios_are_read_as_ever() {
-    for name in ["scenario_v1", "drawn_v1"] {
+    for name in ["scenario_v1", "drawn_v1", "test_faults_v3"] {
         let yaml = text(&format!("tests/golden/{name}.yaml"));
         let scenario = meridian_scenario::read(&yaml);
         let scenario = scenario.unwrap_or_else(|mistakes| panic!("{name}: {mistakes:#?}"));
@@ -30,6 +30,38 @@ fn scenarios_are_read_as_ever() {
             &format!("tests/golden/{name}.txt"),
             &format!("{scenario:#?}\n"),
         );
+    }
+}
+
+#[test]
+fn test_faults_are_read_as_they_were_written() {
+    let scenario = meridian_scenario::read(&text("tests/golden/test_faults_v3.yaml")).unwrap();
+    let written = meridian_scenario::writing::write_test_faults(&scenario);
+    assert_eq!(meridian_scenario::read(&written), Ok(scenario), "{written}");
+}
+
+#[test]
+fn a_mistake_in_a_test_fault_is_named() {
+    let yaml = text("tests/golden/test_faults_v3.yaml");
+    for (right, wrong, error) in [
+        ("version: 3", "version: 1", "need version 3"),
+        ("call: 2", "call: 0", "counted from 1"),
+        ("operation: Encrypt", "operation: Encript", "no operation"),
+        (
+            "code: ThrottlingException",
+            "code: Slow",
+            "not an error code",
+        ),
+        ("stale: ALIAS", "stale: NAME", "not one of WHOLE"),
+        (
+            "effect: {stale: ALIAS}",
+            "effect: lose",
+            "until and for go with",
+        ),
+        ("phase: CREATING", "phase: SOON", "not a valid fault"),
+    ] {
+        let mistakes = meridian_scenario::read(&yaml.replacen(right, wrong, 1)).unwrap_err();
+        assert!(mistakes[0].what.contains(error), "{mistakes:?}");
     }
 }
 

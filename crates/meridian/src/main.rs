@@ -39,7 +39,7 @@ use tokio::runtime::Runtime;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::{fmt, prelude::*};
 
-use crate::cli::Cli;
+use crate::cli::{Cli, Command};
 
 /// How long calls of the system may still take when all is done. Looking up a name takes many
 /// seconds while a name server is silent, and whoever stops a node kills it after ten.
@@ -57,7 +57,11 @@ async fn run() -> ExitCode {
         std::env::args_os().collect(),
     ));
     let format = cli.command.output();
-    let done = match logging() {
+    let default_filter = match cli.command {
+        Command::Hunt(_) => QUIET_IN_HUNTS,
+        _ => QUIET,
+    };
+    let done = match logging(default_filter) {
         Ok(()) => commands::run(cli.command).await,
         Err(error) => Err(error),
     };
@@ -72,10 +76,13 @@ async fn run() -> ExitCode {
 /// not live with, the node tells itself.
 const QUIET: &str = "warn,openraft=off";
 
+/// A hunt starts many clusters, and a node that starts after the first election warns about that.
+const QUIET_IN_HUNTS: &str = "warn,openraft=off,meridian_raft=error";
+
 /// Logs go to standard error, as much as `MERIDIAN_LOG` asks for. A level by
 /// itself is about this program, and not about the libraries under it.
-fn logging() -> anyhow::Result<()> {
-    let wanted = std::env::var("MERIDIAN_LOG").unwrap_or_else(|_| QUIET.to_owned());
+fn logging(default_filter: &str) -> anyhow::Result<()> {
+    let wanted = std::env::var("MERIDIAN_LOG").unwrap_or_else(|_| default_filter.to_owned());
     let wanted = match wanted.parse::<LevelFilter>() {
         Ok(level) if level > LevelFilter::WARN => format!("{QUIET},meridian={level}"),
         Ok(_) | Err(_) => wanted,

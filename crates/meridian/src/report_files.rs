@@ -39,3 +39,13 @@ fn write_json(path: &Path, run: &Run<'_>) -> io::Result<String> {
     file.flush()?;
     Ok(html)
 }
+
+/// Appends to a file, as the summaries of CI jobs are written.
+pub fn append(file: &Path, text: &str) -> anyhow::Result<()> {
+    let opened = std::fs::OpenOptions::new()
+        .create(true)
+        .append(true)
+        .open(file);
+    let written = opened.and_then(|mut it| std::io::Write::write_all(&mut it, text.as_bytes()));
+    written.with_context(|| format!("writing {}", file.display()))
+}

@@ -129,6 +129,17 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-tls",
         ],
     ),
+    (
+        "meridian-hunt",
+        &[
+            "meridian-chaos",
+            "meridian-harness",
+            "meridian-kms",
+            "meridian-proto",
+            "meridian-report",
+            "meridian-scenario",
+        ],
+    ),
     // A client like any other: it starts the program, and signs its requests.
     ("meridian-testing", &["meridian-iam"]),
     (
@@ -139,6 +150,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-crypto",
             "meridian-emulators",
             "meridian-harness",
+            "meridian-hunt",
             "meridian-iam",
             "meridian-judge",
             "meridian-kms",

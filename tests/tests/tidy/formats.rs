@@ -108,7 +108,7 @@ const PROOFS: [(&str, &str, &str); 20] = [
 ];
 
 /// Files of golden bytes that the tests above read.
-const GOLDEN: [&str; 22] = [
+const GOLDEN: [&str; 24] = [
     "crates/meridian-crypto/tests/golden/grant_token_v1.hex",
     "crates/meridian-crypto/tests/golden/import_token_v1.hex",
     "crates/meridian-judge/tests/golden/history_v1.jsonl",
@@ -131,6 +131,8 @@ const GOLDEN: [&str; 22] = [
     "crates/meridian-scenario/tests/golden/scenario_v1.txt",
     "crates/meridian-scenario/tests/golden/scenario_v1.yaml",
     "crates/meridian-scenario/tests/golden/seed_v1.yaml",
+    "crates/meridian-scenario/tests/golden/test_faults_v3.txt",
+    "crates/meridian-scenario/tests/golden/test_faults_v3.yaml",
 ];
 
 /// The formats that the map lists after "golden bytes under test:".

@@ -149,6 +149,13 @@ impl AppEnv {
         self.set.insert(name.to_owned(), value.to_owned());
     }
 
+    /// Puts a value before what the variable has here, or else in our own environment.
+    pub(crate) fn prepend(&mut self, name: &str, separator: &str, value: &str) {
+        let own = self.set.get(name).cloned().or_else(|| env_var(&[name]));
+        let own = own.map(|it| format!("{separator}{it}"));
+        self.insert(name, &format!("{value}{}", own.unwrap_or_default()));
+    }
+
     fn insert_test_credentials(&mut self) {
         self.insert("AWS_ACCESS_KEY_ID", "test");
         self.insert("AWS_SECRET_ACCESS_KEY", "test");

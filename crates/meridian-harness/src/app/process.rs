@@ -1,6 +1,6 @@
 //! Runs a command of the user, and ends every process that it has started.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::os::fd::AsFd as _;
 use std::os::unix::process::ExitStatusExt;
@@ -16,6 +16,7 @@ use tokio::process::{Child, Command};
 
 use crate::app::{AppEnv, Output};
 use crate::error::{Interrupted, advice};
+use crate::interrupt::Interrupt;
 
 /// The time between SIGTERM and SIGKILL.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
@@ -105,6 +106,23 @@ pub(crate) async fn run_process(
     drop(processes);
     child.wait().await?;
     Ok(exit)
+}
+
+/// Runs a line of `sh` in the user's own environment.
+///
+/// # Errors
+/// The shell cannot be started, or the output cannot be written.
+pub async fn run_shell(
+    line: &OsStr,
+    output: &Output,
+    interrupt: &Interrupt,
+) -> anyhow::Result<Exit> {
+    let words = ["sh".into(), "-c".into(), line.to_owned()];
+    let stop = async {
+        interrupt.exceeds(0).await;
+        Exit::Interrupted
+    };
+    run_process(&words, &AppEnv::default(), output, stop).await
 }
 
 /// The limits on open files and core dumps from before a cluster changed them. The runner calls

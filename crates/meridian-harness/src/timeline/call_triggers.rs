@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::FutureExt;
+use futures::future::BoxFuture;
 use meridian_judge::call::BYSTANDER;
-use meridian_kms::KeyRef;
-use meridian_node::{ArrivingCall, Bystander};
+use meridian_kms::{KeyRef, Operation};
+use meridian_node::ArrivingCall;
 use meridian_scenario::{NthCall, Scenario, Trigger};
 use tokio::sync::{mpsc, oneshot};
 
@@ -69,36 +70,32 @@ impl CallTriggers {
         (Arc::new(CallTriggers { state, held }), receiver)
     }
 
-    /// Intercepts the calls of a cluster. Steps that wait for the same call run in their order.
-    pub fn install(self: &Arc<Self>, cluster: &Bystander, number: usize) {
-        if self.state().counters.is_empty() {
-            return;
+    pub fn is_empty(&self) -> bool {
+        self.state().counters.is_empty()
+    }
+
+    /// Waits for the steps that a call to a cluster triggers. They run in their order.
+    pub fn hold(&self, cluster: usize, arriving: &ArrivingCall) -> BoxFuture<'static, ()> {
+        let key = arriving.key;
+        let call = TriggeringCall { cluster, key };
+        let (steps, held) = (self.count(arriving, call), self.held.clone());
+        if steps.is_empty() {
+            return std::future::ready(()).boxed();
         }
-        let triggers = self.clone();
-        cluster.before_each_call(Arc::new(move |arriving| {
-            let call = TriggeringCall {
-                cluster: number,
-                key: arriving.key,
-            };
-            let (steps, held) = (triggers.count(&arriving, call), triggers.held.clone());
-            if steps.is_empty() {
-                return std::future::ready(()).boxed();
+        // A client that gives up must not cancel the remaining steps.
+        let hold = async move {
+            for step in steps {
+                let (_release, released) = oneshot::channel();
+                // Once the timeline is over nobody receives, and the call continues.
+                let _ = held.send(HeldCall {
+                    step,
+                    call,
+                    _release,
+                });
+                let _ = released.await;
             }
-            // A client that gives up must not cancel the remaining steps.
-            let hold = async move {
-                for step in steps {
-                    let (_release, released) = oneshot::channel();
-                    // Once the timeline is over nobody receives, and the call continues.
-                    let _ = held.send(HeldCall {
-                        step,
-                        call,
-                        _release,
-                    });
-                    let _ = released.await;
-                }
-            };
-            tokio::spawn(hold).map(drop).boxed()
-        }));
+        };
+        tokio::spawn(hold).map(drop).boxed()
     }
 
     /// How many calls used the key of the call that triggered a step, from that call on.
@@ -111,12 +108,13 @@ impl CallTriggers {
     /// Returns the steps that this call triggers.
     fn count(&self, arriving: &ArrivingCall, call: TriggeringCall) -> Vec<usize> {
         let invocation = arriving.invocation.as_deref();
-        if invocation == Some(BYSTANDER) {
+        let operation = Operation::from_name(&arriving.operation);
+        let Some(operation) = operation.filter(|_| invocation != Some(BYSTANDER)) else {
             return Vec::new();
-        }
+        };
         let state = &mut *self.state();
         let waits = |it: &Counter| {
-            it.triggered_by.is_none() && it.wanted.counts(&arriving.region, arriving.operation)
+            it.triggered_by.is_none() && it.wanted.counts(&arriving.region, operation)
         };
         let is_counted = state.counters.iter().any(waits)
             && invocation.is_none_or(|id| state.invocations.insert(id.to_owned()));
@@ -142,19 +140,20 @@ impl CallTriggers {
 
 #[cfg(test)]
 mod tests {
-    use meridian_kms::Operation;
-
     use super::*;
 
     #[test]
     fn neither_retries_nor_the_calls_of_others_are_counted() {
         let text = "{version: 1, name: a, timeline: [{before: 'Encrypt#2', heal: all}]}";
         let (triggers, _) = CallTriggers::new(&meridian_scenario::read(text).unwrap());
-        let is_due = |operation, invocation: &str| {
+        let is_due = |operation: Operation, invocation: &str| {
             let arriving = ArrivingCall {
                 region: "a-b-1".parse().unwrap(),
-                operation,
+                operation: operation.name().to_owned(),
                 key: None,
+                by_alias: false,
+                target_region: None,
+                request_id: String::new(),
                 invocation: Some(invocation.into()),
             };
             let (cluster, key) = (0, None);

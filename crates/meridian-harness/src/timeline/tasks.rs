@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use meridian_chaos::{At, Effect};
-use meridian_kms::{Operation, Request};
 use meridian_proto::v1::Fault;
 use meridian_scenario::{Answer, Call, CallEnd, Ending, Task};
 use tokio::sync::Mutex;
@@ -14,7 +13,7 @@ use super::state::RunState;
 use super::{calls, probe, workload};
 use crate::app::AppEnv;
 use crate::client::Region;
-use crate::connection::Connection;
+use crate::connection::{Connection, call_as_key_owner};
 use crate::fault_step::TRIGGERING_KEY;
 use crate::shared_faults::SharedFaults;
 
@@ -109,12 +108,9 @@ async fn call_on_triggering_key(
         return Ok(refused("NotFoundException", message.into()));
     };
     let local = cluster.local.as_ref().context("the cluster is remote")?;
-    let operation = Operation::from_name(call.operation()).context("unknown operation")?;
-    let body = serde_json::json!({ "KeyId": key.id.to_string() }).to_string();
-    let request = Request::decode_json(operation, &serde_json::from_str(&body)?)?;
-    let answer = local.call(&region.parse()?, key.account, request).await;
+    let answer = call_as_key_owner(local, region, call.operation(), key).await?;
     Ok(match answer {
         Ok(response) => CallEnd::Ok(Answer::of(&response, |_| None)),
-        Err(error) => refused("Refused", error.to_string()),
+        Err(error) => refused("Refused", error),
     })
 }

@@ -19,6 +19,7 @@ use crate::recorder::manner::manner;
 use crate::recorder::part::Note;
 use crate::recorder::request_facts::{RequestFacts, ciphertext_print};
 use crate::recorder::{Recorder, State, number};
+use crate::serving::injection::Injection;
 
 /// A client that leaves before this time gave up early. After it, the cluster did not answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -52,6 +53,7 @@ impl Recorder {
         caller: &Caller,
         request: &Request,
         refused: bool,
+        injection: &Injection,
     ) -> OpenCall {
         let faults = core.faults.follow();
         let operation = request.operation();
@@ -85,6 +87,9 @@ impl Recorder {
             let until = state.agreed[region].newest_until_ms(index);
             until.unwrap_or(now_ms)
         });
+        // An injected state can be of any age.
+        let is_injected_stale = injection.stale.is_some();
+        let as_of_ms = if is_injected_stale { Some(0) } else { as_of_ms };
         let invoked = Invoked {
             at_ms: now_ms,
             call,
@@ -109,10 +114,10 @@ impl Recorder {
             operation,
             asked,
             began: Instant::now(),
-            sound: soundness(core),
+            sound: soundness(core).filter(|_| injection.is_none()),
             refused,
-            stale: is_stale(core),
-            dated: oldest.is_some(),
+            stale: is_injected_stale || is_stale(core),
+            dated: oldest.is_some() && !is_injected_stale,
             faults,
             ended: false,
         }

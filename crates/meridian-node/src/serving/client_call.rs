@@ -21,6 +21,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::core::Core;
 use crate::peers::forward;
+use crate::serving::injection::PinnedViews;
 use crate::serving::kms::NodeKms;
 use crate::serving::long_plans::NotPlanned;
 
@@ -71,6 +72,8 @@ pub struct ClientCall<'a> {
     caller: &'a Caller,
     request: &'a Request,
     staleness: Staleness,
+    /// The state that stale reads see, if it is not chosen by its age.
+    older_state: Option<Arc<Region>>,
     /// Set by an operator, whom policies do not stop and for whom rotations take no time.
     operator: Option<MakeChosen<'a>>,
     /// Taken once for a call.
@@ -93,6 +96,7 @@ impl<'a> ClientCall<'a> {
             caller,
             request,
             staleness,
+            older_state: None,
             operator: None,
             wrapping_key: OnceCell::new(),
             regions: match request {
@@ -105,6 +109,11 @@ impl<'a> ClientCall<'a> {
 
     pub fn by_operator(mut self, chosen: MakeChosen<'a>) -> ClientCall<'a> {
         self.operator = Some(chosen);
+        self
+    }
+
+    pub fn with_older_state(mut self, older: Arc<Region>) -> ClientCall<'a> {
+        self.older_state = Some(older);
         self
     }
 
@@ -259,8 +268,17 @@ impl Node for ClientCall<'_> {
     async fn plan(&self, staleness: &Staleness, answers: &PlanAnswers) -> Result<Plan, KmsError> {
         let core = self.kms.core();
         let ended = |NotPlanned| KmsError::bare(ErrorCode::KMSInternalException);
-        let region = view_of(&core.view, staleness);
-        let grants = spread_grants(&core.view, staleness);
+        let current = &core.view;
+        let (region, grants) = match &self.older_state {
+            None => (
+                view_of(current, staleness),
+                spread_grants(current, staleness),
+            ),
+            Some(older) => {
+                let views = PinnedViews { current, older };
+                (view_of(&views, staleness), spread_grants(&views, staleness))
+            }
+        };
         if let Request::GetParametersForImport(request) = self.request
             && let Some(spec) = wrapping_key_needed(request)
             && self.wrapping_key.get().is_none()

@@ -22,6 +22,7 @@ use crate::clock::machine_now_ms;
 use crate::core::Core;
 use crate::serving::client_call::ClientCall;
 use crate::serving::iam;
+use crate::serving::injection::{Injection, staleness_of};
 
 /// The KMS API as one node of a region serves it.
 #[derive(Clone)]
@@ -104,13 +105,23 @@ impl NodeKms {
         caller: Caller,
         request: Request,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        let effects = self.call_effects(&caller, &request);
+        self.begin_with(caller, request, Injection::default())
+    }
+
+    /// The same, with more faults for this one call.
+    pub fn begin_with(
+        &self,
+        caller: Caller,
+        request: Request,
+        injection: Injection,
+    ) -> BoxFuture<'static, Result<Response, CallError>> {
+        let effects = injection.add_to(self.call_effects(&caller, &request));
         let Some(recorder) = &self.core.recorder else {
-            return self.receive(caller, request, effects);
+            return self.receive(caller, request, effects, injection);
         };
         let refused = effects.as_ref().is_some_and(|it| it.refuse.is_some());
-        let call = recorder.begin(&self.core, &caller, &request, refused);
-        let answer = self.receive(caller, request, effects);
+        let call = recorder.begin(&self.core, &caller, &request, refused, &injection);
+        let answer = self.receive(caller, request, effects, injection);
         async move {
             let answer = answer.await;
             call.end(&answer);
@@ -124,6 +135,7 @@ impl NodeKms {
         caller: Caller,
         request: Request,
         effects: Option<CallEffects>,
+        injection: Injection,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
         let Some(effects) = effects else {
             return self.serve(caller, request);
@@ -132,10 +144,17 @@ impl NodeKms {
         async move {
             kms.core.resumed().await;
             tokio::time::sleep(Duration::from_millis(effects.delay_ms)).await;
-            match refusal_by_fault(&effects) {
-                Some(refusal) => Err(refusal),
-                None => pass_on(&effects, kms.serve(caller, request).await),
+            if let Some(refusal) = refusal_by_fault(&effects) {
+                return Err(refusal);
             }
+            let answer = match injection.stale {
+                Some((part, older)) if !request.operation().is_write() => {
+                    let call = ClientCall::new(&kms, &caller, &request, staleness_of(part));
+                    serve(&call.with_older_state(older)).await
+                }
+                _ => kms.serve(caller, request).await,
+            };
+            pass_on(&effects, answer)
         }
         .boxed()
     }

@@ -4,6 +4,7 @@ pub mod callers;
 pub mod client_call;
 pub mod iam;
 mod informing;
+pub mod injection;
 pub mod key_uses;
 pub mod kms;
 pub mod long_plans;

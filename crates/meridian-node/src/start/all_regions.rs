@@ -18,11 +18,12 @@ use tokio::sync::watch;
 use crate::peers::directory::Directory;
 use crate::peers::forward::RemoteKms;
 use crate::serving::client_call::ClientCall;
+use crate::serving::injection::Injection;
 use crate::serving::kms::NodeKms;
-use crate::start::bystander::{BeforeCall, WatchedRegion};
 use crate::start::config::NodeConfig;
 use crate::start::founding::{FounderSlot, NewRegion};
 use crate::start::generation::CurrentGeneration;
+use crate::start::interception::{BeforeCall, InterceptedRegion};
 
 pub struct AllRegions {
     here: RwLock<BTreeMap<RegionName, Arc<LocalRegion>>>,
@@ -158,7 +159,7 @@ impl Cluster for AllRegions {
         if let Some((name, region)) = self.read().get_key_value(name) {
             let region: Arc<dyn Kms> = match self.before_call.get() {
                 None => region.clone(),
-                Some(before) => Arc::new(WatchedRegion {
+                Some(before) => Arc::new(InterceptedRegion {
                     name: name.clone(),
                     region: region.clone(),
                     before: before.clone(),
@@ -243,6 +244,7 @@ impl LocalRegion {
         &self,
         caller: Caller,
         request: Request,
+        injection: Injection,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
         match self.pick() {
             None => {
@@ -251,7 +253,7 @@ impl LocalRegion {
                 }
                 Box::pin(async { Err(CallError::NoLeader) })
             }
-            Some(kms) => kms.begin(caller, request),
+            Some(kms) => kms.begin_with(caller, request, injection),
         }
     }
 
@@ -260,14 +262,18 @@ impl LocalRegion {
         let nodes = self.nodes.iter();
         nodes.filter_map(|(id, slot)| lock(slot).is_some().then_some(*id))
     }
-}
 
-impl Kms for LocalRegion {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+    /// As [`Kms::call`], with faults for this one call.
+    pub fn call_with(
+        &self,
+        caller: Caller,
+        request: Request,
+        injection: Injection,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
         if !*self.is_ready.borrow() {
             return Box::pin(async move {
                 self.ready().await;
-                self.call(caller, request).await
+                self.call_with(caller, request, injection).await
             });
         }
         if let Request::ReplicateKey(replicate) = &request
@@ -279,10 +285,16 @@ impl Kms for LocalRegion {
                     // If it does not start, the call is refused as one to an unknown region.
                     let _ = region.found().await;
                 }
-                self.begin(caller, request).await
+                self.begin(caller, request, injection).await
             });
         }
-        self.begin(caller, request)
+        self.begin(caller, request, injection)
+    }
+}
+
+impl Kms for LocalRegion {
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        self.call_with(caller, request, Injection::default())
     }
 
     fn query(

@@ -4,39 +4,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use meridian_api::{AuditContext, CallError, Kms};
-use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{AccountId, Caller, KeyRef, Operation, Region, RegionName, Request, Response};
+use meridian_api::CallError;
+use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
-use meridian_proto::v1::KeySetState;
 use tonic::Status;
 
 use crate::faults::chaos_service::ChaosService;
-use crate::recorder::request_facts::key_of;
 use crate::serving::operator;
-use crate::start::all_regions::{AllRegions, LocalRegion};
+use crate::start::all_regions::AllRegions;
+use crate::start::interception::BeforeCall;
 use crate::start::process::Process;
 
 /// How long a rotation may take that nothing holds up.
 const ROTATED_WITHIN: Duration = Duration::from_secs(1);
-
-/// A client's call that a region is about to get.
-#[derive(Clone, Debug)]
-pub struct ArrivingCall {
-    /// The called region.
-    pub region: RegionName,
-    /// What is asked for.
-    pub operation: Operation,
-    /// The key that it is about, as the region finds it.
-    pub key: Option<KeyRef>,
-    /// What the SDKs of AWS call the request and each of its retries.
-    pub invocation: Option<String>,
-}
-
-/// What is done before a region gets a call.
-pub type BeforeCall = Arc<dyn Fn(ArrivingCall) -> BoxFuture<'static, ()> + Send + Sync>;
 
 #[derive(Clone)]
 pub struct Bystander {
@@ -71,11 +51,24 @@ impl Bystander {
         self.chaos.add(fault).await.map(drop)
     }
 
+    /// Ends a fault, if it is active.
+    ///
+    /// # Errors
+    /// As [`ChaosService::remove`].
+    pub async fn remove_fault(&self, id: &str) -> Result<(), Status> {
+        self.chaos.remove(id).await.map(drop)
+    }
+
+    /// The current state of a region, if one of its nodes runs.
+    pub fn state_of(&self, region: &RegionName) -> Option<Arc<Region>> {
+        Some(self.regions.local(region)?.pick()?.core().view.applied())
+    }
+
     /// Calls a region as the root user of an account. A history says that it was no client. A
     /// rotation takes no time, and is over when this returns.
     ///
     /// # Errors
-    /// As [`Kms::call`].
+    /// As [`meridian_api::Kms::call`].
     pub async fn call(
         &self,
         region: &RegionName,
@@ -112,51 +105,4 @@ fn has_rotated(region: &Region, key: &KeyRef) -> bool {
         .key(key)
         .is_some_and(|key| key.shared.rotation.is_some());
     !rotates && region.behind_with(key).next().is_none()
-}
-
-/// A region whose calls are seen by a bystander first.
-pub struct WatchedRegion {
-    pub name: RegionName,
-    pub region: Arc<LocalRegion>,
-    pub before: BeforeCall,
-}
-
-impl Kms for WatchedRegion {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
-        let view = self.region.pick().map(|node| node.core().view.applied());
-        let arriving = ArrivingCall {
-            region: self.name.clone(),
-            operation: request.operation(),
-            key: view.and_then(|view| key_of(&caller, &request, &view)),
-            invocation: caller.invocation.clone(),
-        };
-        Box::pin(async move {
-            (self.before)(arriving).await;
-            self.region.call(caller, request).await
-        })
-    }
-
-    fn query(
-        &self,
-        caller: Caller,
-        request: QueryRequest,
-    ) -> BoxFuture<'_, Result<String, IamError>> {
-        self.region.query(caller, request)
-    }
-
-    fn now_ms(&self) -> Option<i64> {
-        self.region.now_ms()
-    }
-
-    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
-        self.region.seen(caller, request)
-    }
-
-    fn watch_key_set(
-        &self,
-        caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        self.region.watch_key_set(caller, key_id)
-    }
 }

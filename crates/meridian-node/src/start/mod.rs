@@ -12,6 +12,7 @@ pub mod emulator_backend;
 pub mod founding;
 pub mod generation;
 pub mod initial_state;
+pub mod interception;
 pub mod lifecycle;
 pub mod machine_limits;
 pub mod node;

@@ -82,6 +82,10 @@ impl<'a> Causes<'a> {
             ("NoLeader" | "Unreachable" | "ServiceUnavailable", Some(fault)) => {
                 format!("{region} could not answer while a fault was active: {fault}")
             }
+            // The faults of single tests are not in the history.
+            ("Unreachable" | "ThrottlingException" | "KMSInternalException", None) if by_fault => {
+                "a fault refused the request".into()
+            }
             ("NoLeader" | "Unreachable" | "ServiceUnavailable", None) => {
                 format!("{region} had no leader")
             }

@@ -151,7 +151,7 @@ fn simulate(
 ) -> anyhow::Result<Performed> {
     anyhow::ensure!(
         !scenario.needs_application(),
-        "`run`, `limits` and `before` are about a real application: leave out --simulate"
+        "`run`, `tests`, `test_faults`, `limits` and `before` are about a real application: leave out --simulate"
     );
     let wanted = RunOptions {
         seed: args.random_seed,

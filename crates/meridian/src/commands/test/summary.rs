@@ -1,13 +1,10 @@
 //! What came of the runs, as Markdown.
 
 use std::collections::BTreeSet;
-use std::fs::OpenOptions;
-use std::io::Write as _;
 use std::path::Path;
 
-use anyhow::Context;
-
 use crate::commands::test::Run;
+use crate::report_files;
 
 /// Requests that are named for each run, at most.
 const REFUSALS_MAX: usize = 20;
@@ -17,10 +14,7 @@ const REFUSALS_MAX: usize = 20;
 /// # Errors
 /// What the file system says.
 pub fn append(file: &Path, runs: &[Run]) -> anyhow::Result<()> {
-    let mut options = OpenOptions::new();
-    let opened = options.create(true).append(true).open(file);
-    let written = opened.and_then(|mut it| it.write_all(text(runs).as_bytes()));
-    written.with_context(|| format!("writing {}", file.display()))
+    report_files::append(file, &text(runs))
 }
 
 fn text(runs: &[Run]) -> String {

@@ -1,0 +1,194 @@
+//! Injects plugins into the command's test runner, and reads what they report. The protocol is in
+//! `plugins/README.md`.
+
+mod go_log;
+mod libtest_log;
+mod plugins;
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use serde::Deserialize;
+
+use crate::app::AppEnv;
+use crate::trace::{Frame, Scope, TestFailure};
+use go_log::GoLog;
+use libtest_log::LibtestLog;
+pub use plugins::Plugins;
+
+/// The lines with which the wrappers of test binaries begin and end their logs.
+const SUITE_BEGINS: &str = "meridian-suite: ";
+const SUITE_ENDS: &str = "meridian-suite-end";
+
+#[derive(Debug, PartialEq, Deserialize)]
+#[serde(tag = "event", rename_all = "snake_case")]
+pub(crate) enum TestEvent {
+    Enter(Scope),
+    /// The test waits while others run.
+    Pause {
+        test: String,
+    },
+    End {
+        test: String,
+        outcome: Outcome,
+        #[serde(flatten)]
+        failure: TestFailure,
+    },
+    Call {
+        invocation: String,
+        test: Option<String>,
+        #[serde(default)]
+        stack: Vec<Frame>,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Outcome {
+    Passed,
+    Failed,
+    Skipped,
+}
+
+impl TestEvent {
+    fn enter(test: &str) -> TestEvent {
+        TestEvent::Enter(Scope {
+            test: Some(test.to_owned()),
+            ..Scope::default()
+        })
+    }
+
+    /// The end of a test of which only the output is known.
+    fn end(test: &str, outcome: Outcome, output: &str, message: Option<&str>) -> TestEvent {
+        let failure = TestFailure {
+            message: message.unwrap_or("the test failed").trim().to_owned(),
+            details: output.to_owned(),
+            ..TestFailure::default()
+        };
+        TestEvent::End {
+            test: test.to_owned(),
+            outcome,
+            failure,
+        }
+    }
+}
+
+/// The files through which one run talks with its plugins.
+pub(crate) struct RunnerFiles {
+    /// The command's working directory.
+    pub root: PathBuf,
+    events_path: PathBuf,
+    selection_path: Option<PathBuf>,
+    events: Tail,
+    go: (Tail, GoLog),
+    libtest: (Tail, LibtestLog),
+}
+
+impl RunnerFiles {
+    /// Creates them in `directory`. With a `selection`, only those tests will run.
+    pub fn create(directory: &Path, selection: &[String]) -> anyhow::Result<RunnerFiles> {
+        let events_path = std::path::absolute(directory.join("events"))?;
+        let selection_path = (!selection.is_empty()).then(|| events_path.with_extension("tests"));
+        if let Some(path) = &selection_path {
+            std::fs::write(path, selection.join("\n") + "\n")?;
+        }
+        std::fs::create_dir(events_path.with_extension("retry"))?;
+        let tail = |extension| Tail::create(&events_path.with_extension(extension));
+        Ok(RunnerFiles {
+            root: std::env::current_dir().context("reading the working directory")?,
+            events: tail("")?,
+            go: (tail("go")?, GoLog::default()),
+            libtest: (tail("libtest")?, LibtestLog::default()),
+            events_path,
+            selection_path,
+        })
+    }
+
+    pub fn add_to(&self, env: &mut AppEnv) {
+        env.insert("MERIDIAN_TEST_EVENTS", &self.events_path.to_string_lossy());
+        env.insert("MERIDIAN_TEST_ROOT", &self.root.to_string_lossy());
+        env.unset
+            .extend(["MERIDIAN_TEST_ID", "MERIDIAN_TEST_SELECTION"]);
+        if let Some(path) = &self.selection_path {
+            env.insert("MERIDIAN_TEST_SELECTION", &path.to_string_lossy());
+        }
+    }
+
+    /// The events since the last call.
+    pub fn new_events(&mut self) -> Vec<TestEvent> {
+        let mut events = Vec::new();
+        for line in self.events.new_lines() {
+            match serde_json::from_str(&line) {
+                Ok(event) => events.push(event),
+                Err(error) => tracing::warn!(%error, line, "a plugin wrote an invalid event"),
+            }
+        }
+        let (tail, log) = &mut self.go;
+        for line in tail.new_lines() {
+            log.read_line(&line, &mut events);
+        }
+        let (tail, log) = &mut self.libtest;
+        for line in tail.new_lines() {
+            log.read_line(&line, &mut events);
+        }
+        log.read_partial_line(&String::from_utf8_lossy(&tail.partial), &mut events);
+        events
+    }
+
+    /// Tells the plugins that the SDK need not sleep before it retries this request, since its fault
+    /// counts attempts and not time.
+    pub fn allow_immediate_retry(&self, invocation: &str) {
+        if invocation
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || it == '-')
+        {
+            // Without the file, the SDK sleeps as usual.
+            let _ = File::create(self.events_path.with_extension("retry").join(invocation));
+        }
+    }
+}
+
+/// Follows a file that others append to.
+struct Tail {
+    file: File,
+    /// The last line, if it has no end yet.
+    partial: Vec<u8>,
+}
+
+impl Tail {
+    fn create(path: &Path) -> anyhow::Result<Tail> {
+        let file = File::create_new(path);
+        Ok(Tail {
+            file: file.with_context(|| format!("creating {}", path.display()))?,
+            partial: Vec::new(),
+        })
+    }
+
+    fn new_lines(&mut self) -> Vec<String> {
+        if let Err(error) = self.file.read_to_end(&mut self.partial) {
+            tracing::warn!(%error, "cannot read the events of the test runner");
+        }
+        let end = self.partial.iter().rposition(|it| *it == b'\n');
+        let complete: Vec<u8> = self.partial.drain(..end.map_or(0, |it| it + 1)).collect();
+        let text = String::from_utf8_lossy(&complete);
+        text.lines().map(str::to_owned).collect()
+    }
+}
+
+/// Such as `enter a`, or `Failed a: message`.
+#[cfg(test)]
+fn summary(event: &TestEvent) -> String {
+    match event {
+        TestEvent::Enter(scope) => format!("enter {}", scope.test.as_deref().unwrap_or_default()),
+        TestEvent::Pause { test } => format!("pause {test}"),
+        TestEvent::End {
+            test,
+            outcome: Outcome::Failed,
+            failure,
+        } => format!("Failed {test}: {}", failure.message),
+        TestEvent::End { test, outcome, .. } => format!("{outcome:?} {test}"),
+        TestEvent::Call { invocation, .. } => format!("call {invocation}"),
+    }
+}

@@ -1,0 +1,142 @@
+//! Writes the plugins into a temporary directory, and makes each test runner load its own.
+
+use std::ffi::OsString;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use tempfile::TempDir;
+
+use crate::app::{AppEnv, env_var};
+
+macro_rules! embed {
+    ($($path:literal,)*) => {
+        &[$(($path, include_str!(concat!("../../plugins/", $path))),)*]
+    };
+}
+
+const FILES: &[(&str, &str)] = embed![
+    "java/build.sh",
+    "java/src/CallInterceptor.java",
+    "java/src/Classes.java",
+    "java/src/Events.java",
+    "java/src/Failure.java",
+    "java/src/Frame.java",
+    "java/src/Json.java",
+    "java/src/Listener.java",
+    "java/src/Phase.java",
+    "java/src/SelectionFilter.java",
+    "java/src/SourceFiles.java",
+    "java/src/TestIds.java",
+    "java/src/TestReport.java",
+    "java/src/TestRun.java",
+    "java/stubs.txt",
+    "node/events.cjs",
+    "node/failure.cjs",
+    "node/jest.cjs",
+    "node/node-test.cjs",
+    "node/patch.cjs",
+    "node/preload.cjs",
+    "node/sdk.cjs",
+    "node/selection.cjs",
+    "node/settings.cjs",
+    "node/stack.cjs",
+    "node/test-run.cjs",
+    "node/vitest.cjs",
+    "python/meridian_botocore.py",
+    "python/meridian_events.py",
+    "python/meridian_pytest.py",
+    "python/sitecustomize.py",
+    "run-test-binary.sh",
+];
+
+/// The targets for which Cargo is told to use the wrapper, after their architecture.
+const CARGO_TARGETS: [&str; 3] = ["UNKNOWN_LINUX_GNU", "UNKNOWN_LINUX_MUSL", "APPLE_DARWIN"];
+
+/// The plugins of all test runners. Several runs can share them.
+pub struct Plugins {
+    root: PathBuf,
+    _directory: TempDir,
+}
+
+impl Plugins {
+    /// Writes them out. The one for JUnit is compiled only if the command may run Maven.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub async fn install(command: &[OsString]) -> anyhow::Result<Plugins> {
+        let directory = tempfile::tempdir().context("creating a temporary directory")?;
+        // Tools for JavaScript neither transform files in a folder of this name, nor report on them.
+        let root = directory.path().join("node_modules");
+        for (name, text) in FILES {
+            let path = root.join(name);
+            std::fs::create_dir_all(path.parent().unwrap_or(&root))?;
+            std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
+        }
+        let wrapper = root.join("run-test-binary.sh");
+        std::fs::set_permissions(wrapper, Permissions::from_mode(0o700))?;
+        let names_maven = command
+            .iter()
+            .any(|it| it.to_string_lossy().contains("mvn"));
+        if names_maven || Path::new("pom.xml").exists() {
+            let mut build = tokio::process::Command::new("sh");
+            build.arg(root.join("java/build.sh"));
+            let output = build.kill_on_drop(true).output().await?;
+            if !output.status.success() {
+                let why = String::from_utf8_lossy(&output.stderr);
+                tracing::warn!(%why, "the plugin for JUnit does not compile");
+            }
+        }
+        Ok(Plugins {
+            root,
+            _directory: directory,
+        })
+    }
+
+    pub(crate) fn add_to(&self, env: &mut AppEnv) {
+        let path = |name: &str| self.root.join(name);
+        let text = |name: &str| path(name).to_string_lossy().into_owned();
+        // It comes first, since Python loads only the first sitecustomize.
+        env.prepend("PYTHONPATH", ":", &text("python"));
+        let preload = serde_json::Value::from(text("node/preload.cjs"));
+        env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
+        if path("java/classes").exists() {
+            let option = format!("-Dmaven.test.additionalClasspath={}", text("java/classes"));
+            env.prepend("MAVEN_OPTS", " ", &option);
+        }
+        // Go and Cargo split their settings at spaces.
+        let wrapper = text("run-test-binary.sh");
+        if wrapper.contains(char::is_whitespace) {
+            return;
+        }
+        env.prepend("GOFLAGS", " ", &format!("-exec={wrapper} -count=1"));
+        for target in CARGO_TARGETS {
+            let architecture = std::env::consts::ARCH.to_uppercase();
+            let name = format!("CARGO_TARGET_{architecture}_{target}_RUNNER");
+            if env_var(&[&name]).is_none() {
+                env.insert(&name, &wrapper);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn count_files(directory: &Path) -> usize {
+        let entries = directory.read_dir().unwrap().map(|it| it.unwrap().path());
+        let entries =
+            entries.filter(|it| !it.ends_with("__pycache__") && !it.ends_with("README.md"));
+        entries
+            .map(|it| if it.is_dir() { count_files(&it) } else { 1 })
+            .sum()
+    }
+
+    #[test]
+    fn every_file_of_a_plugin_is_embedded() {
+        let plugins = Path::new(env!("CARGO_MANIFEST_DIR")).join("plugins");
+        assert_eq!(FILES.len(), count_files(&plugins));
+    }
+}

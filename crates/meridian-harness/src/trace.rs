@@ -1,0 +1,212 @@
+//! The tests of a run and their requests: who called what from where, and how it ended.
+
+mod builder;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use meridian_chaos::Part;
+use meridian_kms::{KeyRef, Operation, RegionName};
+use meridian_scenario::{Phase, TestFault};
+use serde::Deserialize;
+
+pub(crate) use builder::TraceBuilder;
+
+#[derive(Clone, Debug, Default)]
+pub struct Trace {
+    /// By ID. Empty if no test runner reported.
+    pub tests: BTreeMap<String, TestRecord>,
+    /// In the order of their first attempts.
+    pub requests: Vec<TracedRequest>,
+    /// For each test fault of the scenario, the index of the request at which it began.
+    pub triggers: Vec<Option<usize>>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct TestRecord {
+    /// Nothing if the run ended first.
+    pub outcome: Option<TestOutcome>,
+    pub duration: Duration,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TestOutcome {
+    Passed,
+    Skipped,
+    Failed(TestFailure),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct TestFailure {
+    pub phase: Phase,
+    /// The error in one line.
+    pub message: String,
+    /// The error with its causes.
+    pub details: String,
+    /// The test runner's own timeout ended the test.
+    pub timed_out: bool,
+}
+
+/// The part of a test that is running.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct Scope {
+    /// Nothing for a call that cannot be attributed to a test.
+    pub test: Option<String>,
+    pub phase: Phase,
+    pub fixture: Option<String>,
+    /// Other tests depend on it: a session fixture, or code that runs while no test does.
+    pub shared: bool,
+}
+
+/// A line of the project's own code.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(default)]
+pub struct Frame {
+    /// Relative to the working directory, if it is inside.
+    pub file: String,
+    pub line: u32,
+    pub function: String,
+    /// It is test code, not the code under test.
+    pub in_test: bool,
+}
+
+/// A request with its retries.
+#[derive(Clone, Debug)]
+pub struct TracedRequest {
+    pub scope: Scope,
+    /// Innermost first. Empty if no plugin reported it.
+    pub stack: Vec<Frame>,
+    pub region: RegionName,
+    pub operation: String,
+    /// The key that it uses or has created.
+    pub key: Option<KeyRef>,
+    /// That key before the first attempt.
+    pub key_facts: Option<KeyFacts>,
+    pub by_alias: bool,
+    /// The region of a new replica or a new primary.
+    pub target_region: Option<RegionName>,
+    pub attempts: Vec<Attempt>,
+    /// The indexes of the test faults that it could notice.
+    pub faults: Vec<usize>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyFacts {
+    pub primary: RegionName,
+    /// The other regions that have the key.
+    pub others: Vec<RegionName>,
+    /// Those of them in which it is enabled.
+    pub usable_in: Vec<RegionName>,
+    pub is_imported: bool,
+    /// RotateKeyOnDemand needs no import for it.
+    pub can_rotate: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Attempt {
+    pub request_id: String,
+    pub end: AttemptEnd,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AttemptEnd {
+    Succeeded,
+    /// With this error code, by the rules of KMS.
+    Failed(String),
+    /// A test fault refused it with this error code.
+    Refused(String),
+    /// It was carried out, and a test fault gave the client this error code.
+    Lost(String),
+    /// The client stopped waiting.
+    NoResponse,
+}
+
+impl AttemptEnd {
+    /// The error code that the client got.
+    pub fn code(&self) -> Option<&str> {
+        match self {
+            AttemptEnd::Failed(code) | AttemptEnd::Refused(code) | AttemptEnd::Lost(code) => {
+                Some(code)
+            }
+            AttemptEnd::Succeeded | AttemptEnd::NoResponse => None,
+        }
+    }
+
+    pub fn is_injected(&self) -> bool {
+        matches!(self, AttemptEnd::Refused(_) | AttemptEnd::Lost(_))
+    }
+}
+
+impl Frame {
+    /// `file::function`, which stays the same when lines move.
+    pub fn function_path(&self) -> String {
+        format!("{}::{}", self.file, self.function)
+    }
+}
+
+impl TracedRequest {
+    /// How its last attempt ended.
+    pub fn end(&self) -> &AttemptEnd {
+        let last = self.attempts.last();
+        last.map_or(&AttemptEnd::NoResponse, |it| &it.end)
+    }
+
+    /// Nothing for a call of STS or IAM.
+    pub fn kms_operation(&self) -> Option<Operation> {
+        Operation::from_name(&self.operation)
+    }
+
+    /// Whether test code makes it directly.
+    pub fn is_from_test_code(&self) -> bool {
+        self.stack.first().is_some_and(|it| it.in_test)
+    }
+
+    /// Whether it is one of the calls that a fault counts until it begins.
+    pub fn is_counted_by(&self, fault: &TestFault) -> bool {
+        let is_from = |path: &String| {
+            self.stack
+                .iter()
+                .take(1)
+                .any(|it| it.function_path() == *path)
+        };
+        self.operation == fault.operation
+            && self.scope.test == fault.test
+            && self.scope.phase == fault.phase
+            && self.scope.fixture == fault.fixture
+            && self.region.as_str() == fault.region
+            && fault.function.as_ref().is_none_or(is_from)
+    }
+
+    /// Whether a fault that began at `trigger` can affect it. The requests with which a test checks
+    /// its application see the true state.
+    pub fn shares_faults_with(&self, trigger: &TracedRequest) -> bool {
+        self.scope.test == trigger.scope.test
+            && self.scope.phase == trigger.scope.phase
+            && (trigger.is_from_test_code() || !self.is_from_test_code())
+    }
+
+    /// Whether both may be about the same key.
+    pub fn may_share_key_with(&self, other: &TracedRequest) -> bool {
+        self.key
+            .zip(other.key)
+            .is_none_or(|(one, other)| one == other)
+    }
+
+    /// Whether it is a read whose response depends on what `write` changed in this part.
+    pub fn reads_change(&self, part: Part, write: &TracedRequest) -> bool {
+        let Some(operation) = self.kms_operation().filter(|it| !it.is_write()) else {
+            return false;
+        };
+        let depends = match part {
+            // The alias may lead to another key than the request's, as with ReEncrypt.
+            Part::Alias if self.by_alias => return self.region == write.region,
+            Part::Alias => operation == Operation::ListAliases,
+            Part::Tag => operation == Operation::ListResourceTags,
+            Part::Whole => self.key.is_some() || operation == Operation::ListKeys,
+            _ => self.key.is_some(),
+        };
+        depends && self.region == write.region && self.may_share_key_with(write)
+    }
+}

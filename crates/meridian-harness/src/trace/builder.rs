@@ -1,0 +1,230 @@
+//! Joins the events of test runners with the calls that reach the cluster.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use meridian_node::ArrivingCall;
+
+use crate::test_runner::{Outcome, TestEvent};
+use crate::trace::{Attempt, AttemptEnd, Frame, Scope, TestOutcome, Trace, TracedRequest};
+
+#[derive(Default)]
+pub(crate) struct TraceBuilder {
+    pub trace: Trace,
+    root: PathBuf,
+    /// The tests that are running, each with the time of its start.
+    running: HashMap<String, (Scope, Instant)>,
+    /// The test and the stack of each request that a plugin has announced, by invocation ID.
+    announced: HashMap<String, (Option<String>, Vec<Frame>)>,
+    by_invocation: HashMap<String, usize>,
+    last_of_test: HashMap<Option<String>, usize>,
+}
+
+impl TraceBuilder {
+    /// File names become relative to `root`.
+    pub fn new(root: PathBuf) -> TraceBuilder {
+        TraceBuilder {
+            root,
+            ..TraceBuilder::default()
+        }
+    }
+
+    pub fn add_event(&mut self, event: TestEvent) {
+        match event {
+            TestEvent::Enter(scope) => {
+                let Some(test) = scope.test.clone() else {
+                    return;
+                };
+                self.trace.tests.entry(test.clone()).or_default();
+                let began = self.running.get(&test).map_or_else(Instant::now, |it| it.1);
+                self.running.insert(test, (scope, began));
+            }
+            TestEvent::Pause { test } => self.stop(&test),
+            TestEvent::End {
+                test,
+                outcome,
+                failure,
+            } => {
+                self.stop(&test);
+                let record = self.trace.tests.entry(test).or_default();
+                // A shared hook ends once for set-up and once for teardown.
+                if !matches!(record.outcome, Some(TestOutcome::Failed(_))) {
+                    record.outcome = Some(match outcome {
+                        Outcome::Passed => TestOutcome::Passed,
+                        Outcome::Skipped => TestOutcome::Skipped,
+                        Outcome::Failed => TestOutcome::Failed(failure),
+                    });
+                }
+            }
+            TestEvent::Call {
+                invocation,
+                test,
+                mut stack,
+            } => {
+                if !self.by_invocation.contains_key(&invocation) {
+                    stack.iter_mut().for_each(|it| normalize(it, &self.root));
+                    self.announced.insert(invocation, (test, stack));
+                }
+            }
+        }
+    }
+
+    fn stop(&mut self, test: &str) {
+        if let Some((_, began)) = self.running.remove(test)
+            && let Some(record) = self.trace.tests.get_mut(test)
+        {
+            record.duration += began.elapsed();
+        }
+    }
+
+    /// Whether the test of a scope is still in the same phase.
+    pub fn is_current(&self, scope: &Scope) -> bool {
+        let is_running = |test| {
+            self.running
+                .get(test)
+                .is_some_and(|it| it.0.phase == scope.phase)
+        };
+        scope.test.as_ref().is_none_or(is_running)
+    }
+
+    /// Adds an attempt. Returns the index of its request.
+    pub fn add_attempt(&mut self, call: &ArrivingCall) -> usize {
+        let known = call.invocation.as_ref();
+        let known = known.and_then(|id| self.by_invocation.get(id).copied());
+        let index = known.unwrap_or_else(|| self.request_of(call));
+        self.trace.requests[index].attempts.push(Attempt {
+            request_id: call.request_id.clone(),
+            end: AttemptEnd::NoResponse,
+        });
+        index
+    }
+
+    fn request_of(&mut self, call: &ArrivingCall) -> usize {
+        let announced = call.invocation.as_ref();
+        let announced = announced.and_then(|id| self.announced.remove(id));
+        let (test, stack) = announced.unwrap_or_default();
+        let scope = self.scope_of(test);
+        // Without invocation IDs, a retry is the same call again after an injected error.
+        if let (None, Some(&last)) = (&call.invocation, self.last_of_test.get(&scope.test)) {
+            let it = &self.trace.requests[last];
+            let is_same = it.operation == call.operation && it.region == call.region;
+            if is_same && it.end().is_injected() {
+                return last;
+            }
+        }
+        let index = self.trace.requests.len();
+        self.last_of_test.insert(scope.test.clone(), index);
+        let invocation = call.invocation.clone();
+        self.by_invocation.extend(invocation.map(|id| (id, index)));
+        self.trace.requests.push(TracedRequest {
+            scope,
+            stack,
+            region: call.region.clone(),
+            operation: call.operation.clone(),
+            key: call.key,
+            key_facts: None,
+            by_alias: call.by_alias,
+            target_region: call.target_region.clone(),
+            attempts: Vec::new(),
+            faults: Vec::new(),
+        });
+        index
+    }
+
+    /// A server that an earlier test started still names that test, and works for the current one.
+    fn scope_of(&self, test: Option<String>) -> Scope {
+        let named = test.and_then(|it| self.running.get(&it));
+        let only = self.running.values().next();
+        match named.or(only.filter(|_| self.running.len() == 1)) {
+            Some((scope, _)) => scope.clone(),
+            None => Scope {
+                shared: self.running.is_empty(),
+                ..Scope::default()
+            },
+        }
+    }
+}
+
+/// Makes the file relative to `root`, and recognizes test helpers by where they are.
+fn normalize(frame: &mut Frame, root: &Path) {
+    let Ok(relative) = Path::new(&frame.file).strip_prefix(root) else {
+        return;
+    };
+    let file = relative.to_string_lossy().into_owned();
+    let is_test_name = |name: &str| {
+        ["test", "tests", "__tests__"].contains(&name)
+            || name.contains(".test.")
+            || name.contains(".spec.")
+    };
+    frame.in_test |= file.split('/').any(is_test_name);
+    frame.file = file;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn event(builder: &mut TraceBuilder, json: &str) {
+        builder.add_event(serde_json::from_str(json).unwrap());
+    }
+
+    fn call(builder: &mut TraceBuilder, invocation: Option<&str>) -> usize {
+        builder.add_attempt(&ArrivingCall {
+            region: "us-east-1".parse().unwrap(),
+            operation: "Encrypt".into(),
+            key: None,
+            by_alias: false,
+            target_region: None,
+            invocation: invocation.map(Into::into),
+            request_id: String::new(),
+        })
+    }
+
+    #[test]
+    fn a_call_belongs_to_the_test_that_announced_it_or_to_the_only_running_one() {
+        let builder = &mut TraceBuilder::new("/project".into());
+        call(builder, Some("outside"));
+        event(
+            builder,
+            r#"{"event": "enter", "test": "a", "phase": "body"}"#,
+        );
+        call(builder, Some("only"));
+        event(
+            builder,
+            r#"{"event": "enter", "test": "b", "phase": "setup"}"#,
+        );
+        call(builder, Some("ambiguous"));
+        event(
+            builder,
+            r#"{"event": "call", "invocation": "named", "test": "b", "stack":
+                [{"file": "/project/app.py", "line": 3}, {"file": "/project/tests/util.py"}]}"#,
+        );
+        call(builder, Some("named"));
+        let requests = &builder.trace.requests;
+        let scopes = requests
+            .iter()
+            .map(|it| (it.scope.test.as_deref(), it.scope.shared));
+        let expected = [
+            (None, true),
+            (Some("a"), false),
+            (None, false),
+            (Some("b"), false),
+        ];
+        assert_eq!(scopes.collect::<Vec<_>>(), expected);
+        let stack = requests[3].stack.iter().map(|it| (&*it.file, it.in_test));
+        assert_eq!(
+            stack.collect::<Vec<_>>(),
+            [("app.py", false), ("tests/util.py", true)]
+        );
+    }
+
+    #[test]
+    fn a_retry_is_an_attempt_of_the_same_request() {
+        let builder = &mut TraceBuilder::default();
+        let ids = [Some("1"), Some("1"), Some("2"), None, None];
+        assert_eq!(ids.map(|it| call(builder, it)), [0, 0, 1, 2, 3]);
+        builder.trace.requests[3].attempts[0].end = AttemptEnd::Refused("Throttling".into());
+        assert_eq!(call(builder, None), 3);
+    }
+}

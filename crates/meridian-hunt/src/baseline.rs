@@ -1,0 +1,136 @@
+//! The findings that a team has accepted: a text file with one ID per line, and comments after `#`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, bail};
+
+use crate::report::{Report, Status};
+
+const HEADER: &str = "# Accepted findings of `meridian hunt`, format 1: one ID per line.";
+
+#[derive(Debug, Default)]
+pub struct Baseline {
+    /// Each ID with its line, and with the lines of comments above it.
+    entries: BTreeMap<String, String>,
+}
+
+impl Baseline {
+    /// # Errors
+    /// The file cannot be read, or a line does not begin with an ID.
+    pub fn read(path: &Path) -> anyhow::Result<Baseline> {
+        let text = std::fs::read(path)
+            .map_err(anyhow::Error::from)
+            .and_then(decode);
+        let baseline = text.and_then(|it| Baseline::parse(&it));
+        baseline.with_context(|| format!("reading the baseline {}", path.display()))
+    }
+
+    fn parse(text: &str) -> anyhow::Result<Baseline> {
+        let (mut entries, mut comments) = (BTreeMap::new(), String::new());
+        for (index, line) in text.replace("\r\n", "\n").split(['\n', '\r']).enumerate() {
+            let line = line.trim();
+            if line.is_empty() || line == HEADER {
+                continue;
+            }
+            comments += &format!("{line}\n");
+            let id = line
+                .split('#')
+                .next()
+                .unwrap_or_default()
+                .trim()
+                .to_lowercase();
+            if id.is_empty() {
+                continue;
+            }
+            let is_id = id.rsplit_once('-').is_some_and(|(rule, hash)| {
+                let is_rule = rule.chars().all(|it| it.is_ascii_lowercase() || it == '-');
+                is_rule && hash.len() == 8 && hash.chars().all(|it| it.is_ascii_hexdigit())
+            });
+            if !is_id {
+                bail!(
+                    "line {}: {id:?} is not the ID of a finding, such as stale-read-3fa9c21b",
+                    index + 1
+                );
+            }
+            entries.insert(id, std::mem::take(&mut comments));
+        }
+        Ok(Baseline { entries })
+    }
+
+    pub(crate) fn accepts(&self, id: &str) -> bool {
+        self.entries.contains_key(id)
+    }
+
+    /// The IDs that a hunt which tried everything did not find again.
+    pub fn fixed<'a>(&'a self, report: &Report) -> Vec<&'a str> {
+        let tried_all = report.status() != Status::NothingToTry
+            && report.is_complete()
+            && !report.is_restricted;
+        let is_fixed = |id: &&String| tried_all && report.findings.iter().all(|it| it.id != **id);
+        self.entries
+            .keys()
+            .filter(is_fixed)
+            .map(String::as_str)
+            .collect()
+    }
+
+    /// The text of a file that accepts all findings of a report, and keeps the user's comments.
+    pub fn updated(&self, report: &Report) -> String {
+        let mut entries = self.entries.clone();
+        for id in self.fixed(report) {
+            entries.remove(id);
+        }
+        for finding in &report.findings {
+            let place = finding.location.as_ref().map(|it| format!("{}: ", it.file));
+            let line = format!(
+                "{}  # {}{}\n",
+                finding.id,
+                place.unwrap_or_default(),
+                finding.title()
+            );
+            entries.entry(finding.id.clone()).or_insert(line);
+        }
+        format!("{HEADER}\n{}", entries.into_values().collect::<String>())
+    }
+}
+
+/// UTF-8 or UTF-16, with a byte-order mark for the latter. A comment may be in any encoding.
+fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
+    let utf16 = |rest: &[u8], read: fn([u8; 2]) -> u16| {
+        let units: Vec<u16> = rest.as_chunks().0.iter().map(|it| read(*it)).collect();
+        Ok(String::from_utf16(&units)?)
+    };
+    match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => Ok(String::from_utf8_lossy(rest).into_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_read_as_any_editor_saves_it() {
+        let text = "\u{feff}# ours\r\n\r\n  Stale-Read-3FA9C21B\t# why\r\ngives-up-00000000";
+        let utf16 = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [text.as_bytes().to_vec(), utf16] {
+            let baseline = Baseline::parse(&decode(bytes).unwrap()).unwrap();
+            assert!(
+                baseline.accepts("stale-read-3fa9c21b") && baseline.accepts("gives-up-00000000")
+            );
+            assert_eq!(baseline.entries.len(), 2);
+        }
+    }
+
+    #[test]
+    fn a_line_without_an_id_is_named() {
+        let error = Baseline::parse("# ours\r\nstale-read\r\n").unwrap_err();
+        assert!(
+            error.to_string().starts_with("line 2: \"stale-read\""),
+            "{error}"
+        );
+    }
+}

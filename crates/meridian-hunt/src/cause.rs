@@ -1,0 +1,133 @@
+//! The causes of findings, each with its advice and a stable ID.
+
+use std::path::Path;
+
+use meridian_harness::trace::Frame;
+use sha2::{Digest, Sha256};
+
+/// The page to which advice links. Each rule's name is the anchor of a section.
+const GUIDE: &str = "docs/guide/resilient-clients.md";
+
+/// What is wrong with the application.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rule {
+    NoFailover,
+    ErrorHandling,
+    GivesUp,
+    NoRetries,
+    NotIdempotent,
+    KeyLeftOver,
+    StaleRead,
+    ReplicationLag,
+    Rotation,
+    Timeout,
+    MissingMaterial,
+}
+
+impl Rule {
+    pub fn name(self) -> &'static str {
+        self.texts().0
+    }
+
+    pub fn advice(self) -> &'static str {
+        self.texts().1
+    }
+
+    pub fn link(self) -> String {
+        format!("{GUIDE}#{}", self.name())
+    }
+
+    fn texts(self) -> (&'static str, &'static str) {
+        match self {
+            Rule::NoFailover => (
+                "no-failover",
+                "Another region has this key: send the request there when this one fails.",
+            ),
+            Rule::ErrorHandling => (
+                "error-handling",
+                "Check the code that handles this error: retry, fail over, or pass the error on unchanged.",
+            ),
+            Rule::GivesUp => (
+                "gives-up",
+                "No other region could serve the request, so check that its caller expects the error.",
+            ),
+            Rule::NoRetries => (
+                "no-retries",
+                "Let the SDK retry, or retry throttling and server errors yourself, with backoff.",
+            ),
+            Rule::NotIdempotent => (
+                "not-idempotent",
+                "A write may have succeeded before it is retried: check the current state when the retry is refused.",
+            ),
+            Rule::KeyLeftOver => (
+                "key-left-over",
+                "A retried CreateKey makes a second key: tag the key, and look for it before retrying.",
+            ),
+            Rule::StaleRead => (
+                "stale-read",
+                "KMS is eventually consistent: after a write, retry the read until it shows the change.",
+            ),
+            Rule::ReplicationLag => (
+                "replication-lag",
+                "Poll the region that you need until it shows the new state, with a timeout of minutes.",
+            ),
+            Rule::Rotation => (
+                "rotation",
+                "A key can rotate at any time: take the key material ID from the response that used it.",
+            ),
+            Rule::Timeout => (
+                "timeout",
+                "Give each request a timeout of a few seconds, and retry it when that expires.",
+            ),
+            Rule::MissingMaterial => (
+                "missing-material",
+                "Keep each imported material in every region for as long as ciphertexts need it.",
+            ),
+        }
+    }
+}
+
+/// Failures with the same cause are one finding.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cause {
+    pub rule: Rule,
+    /// The rule's name and a hash. It does not change when lines move or tests are renamed.
+    pub id: String,
+}
+
+impl Cause {
+    pub fn new(rule: Rule, parts: &[&str]) -> Cause {
+        let hash = Sha256::digest(parts.join("\n"));
+        let id = format!("{}-{}", rule.name(), hex::encode(&hash[..4]));
+        Cause { rule, id }
+    }
+}
+
+/// The file and function that identify a cause. Tests that call the SDK directly all share one.
+pub fn place(frame: Option<&Frame>) -> Option<(&str, &str)> {
+    let is_test_function = |it: &Frame| {
+        let name = it.function.to_lowercase();
+        it.in_test && (name.is_empty() || name.starts_with("test") || name.contains("<anonymous>"))
+    };
+    let frame = frame.filter(|it| !is_test_function(it))?;
+    // The path of a file outside the working directory differs between machines.
+    let file = match Path::new(&frame.file).is_absolute() {
+        true => frame.file.rsplit('/').next()?,
+        false => &frame.file,
+    };
+    Some((file, &frame.function))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Users keep these in baselines.
+    #[test]
+    fn an_id_never_changes() {
+        assert_eq!(
+            Cause::new(Rule::StaleRead, &["abc"]).id,
+            "stale-read-ba7816bf"
+        );
+    }
+}

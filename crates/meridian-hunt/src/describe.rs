@@ -1,0 +1,79 @@
+//! Says what a fault does, as the end of a sentence that begins with "if".
+
+use meridian_chaos::{At, Effect};
+use meridian_proto::v1::Fault;
+use meridian_proto::v1::stretch::Phase;
+use meridian_scenario::{TestEffect, TestFault};
+
+use crate::rules::THROTTLED;
+
+pub fn sentence(faults: &[TestFault]) -> String {
+    let parts: Vec<String> = faults.iter().map(describe).collect();
+    parts.join(", and ")
+}
+
+fn describe(fault: &TestFault) -> String {
+    let (call, region) = (fault.call_name(), &fault.region);
+    let operation = call.trim_end_matches(&format!(" in {region}"));
+    match &fault.effect {
+        TestEffect::Refuse { code, attempts } => match (code == THROTTLED, attempts) {
+            (true, 1) => format!("{call} is throttled once"),
+            (true, _) => format!("{call} is throttled for longer than the SDK retries"),
+            (false, _) => format!("{call} fails with {code} for longer than the SDK retries"),
+        },
+        TestEffect::Outage { code, brief } => match (code == THROTTLED, brief) {
+            (true, _) => format!("{region} throttles every call from {operation} on"),
+            (false, false) => format!("{region} is down from {operation} on"),
+            (false, true) => format!("{region} is down at {operation} and then comes back"),
+        },
+        TestEffect::Lose => format!("{call} succeeds, and its answer is lost"),
+        TestEffect::Delay(by) => format!("{call} takes {:.1}s", by.ms() as f64 / 1_000.0),
+        TestEffect::Hang => format!("{call} gets no response"),
+        TestEffect::Stale(_) => format!("the effect of {call} is not visible {}", length(fault)),
+        TestEffect::Fault(it) => of_cluster(&it.0, fault).unwrap_or_else(|| fault.words()),
+        TestEffect::OtherClient { operation, .. } if operation == "DisableKey" => {
+            format!("the key is disabled just before {call}")
+        }
+        TestEffect::OtherClient { .. } => format!("the key rotates just before {call}"),
+    }
+}
+
+fn length(fault: &TestFault) -> String {
+    match (&fault.until, fault.lasting) {
+        (Some(until), _) if until.requests == 1 => "for 1 request".to_owned(),
+        (Some(until), _) => format!("for {} requests", until.requests),
+        (None, lasting) => format!("for {}", lasting.unwrap_or_default()),
+    }
+}
+
+fn of_cluster(inner: &Fault, fault: &TestFault) -> Option<String> {
+    let (call, length) = (fault.call_name(), length(fault));
+    Some(match (inner.at.as_ref()?, inner.effect.as_ref()?) {
+        (At::Keys(keys), Effect::Stretch(it)) => match (it.phase(), &keys.region) {
+            (Phase::Updating, region) => format!("{region} is not the primary region yet {length}"),
+            _ => format!("the rotation of {call} is not complete {length}"),
+        },
+        (At::Region(region), Effect::SlowReplicas(_)) => {
+            format!("the new replica in {region} is Creating {length}")
+        }
+        (At::Keys(_), Effect::HoldMaterial(())) => {
+            format!("the primary does not hear of {call} {length}, so the material stays pending")
+        }
+        (At::Keys(_), Effect::ExpireMaterial(())) => {
+            format!("the key material expires just before {call}")
+        }
+        (At::Region(region), Effect::Stale(_)) => {
+            format!(
+                "the effect of {} is not visible in {region} {length}",
+                fault.operation
+            )
+        }
+        (At::Link(link), Effect::Delay(_)) => {
+            format!(
+                "{} switches to the new key material later than {}",
+                link.to, link.from
+            )
+        }
+        _ => return None,
+    })
+}

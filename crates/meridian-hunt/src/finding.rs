@@ -1,0 +1,186 @@
+//! One cause of failures, with all that a team needs to repeat and fix it.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use meridian_harness::trace::{AttemptEnd, TracedRequest};
+use meridian_scenario::Scenario;
+use meridian_scenario::writing::write_test_faults;
+use serde::Serialize;
+
+use crate::cause::Rule;
+use crate::kind::Kind;
+
+/// Where the files of findings go by default, in the working directory.
+const DEFAULT_DIRECTORY: &str = ".meridian-hunt";
+
+/// How many other failures of the same cause a finding lists.
+const ALSO_MAX: usize = 10;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    Warning,
+    Error,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Location {
+    pub file: String,
+    pub line: u32,
+    pub function: String,
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file, self.line)
+    }
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Finding {
+    pub id: String,
+    pub severity: Severity,
+    /// Nothing if it takes no fault.
+    pub kind: Option<Kind>,
+    /// The fault, as the end of a sentence that begins with "if".
+    pub name: String,
+    pub test: Option<String>,
+    /// The fixture or hook that failed, if one did.
+    pub fixture: Option<String>,
+    /// The fatal call, and what it returned.
+    pub location: Option<Location>,
+    pub request: String,
+    /// The application's own error.
+    pub failure: String,
+    pub advice: &'static str,
+    pub link: String,
+    /// Other lines or tests that fail for the same cause.
+    pub also: Vec<String>,
+    /// The test also passed once under the same fault.
+    pub sometimes: bool,
+    /// The baseline has it.
+    pub accepted: bool,
+    /// The files with the command's output and with the scenario.
+    pub output: PathBuf,
+    pub scenario: PathBuf,
+    /// The command line that repeats it.
+    pub again: String,
+    #[serde(skip)]
+    pub(crate) rule: Rule,
+}
+
+impl Finding {
+    /// Such as `fails if us-east-1 is down from Encrypt on`.
+    pub fn title(&self) -> String {
+        let name = &self.name;
+        match (self.kind, self.rule, self.sometimes) {
+            (None, ..) => format!("without any fault, {}", self.failure),
+            (_, Rule::GivesUp, _) => format!("gives up if {name}"),
+            (_, Rule::KeyLeftOver, _) => format!("leaves a key behind if {name}"),
+            (_, _, true) => format!("sometimes fails if {name}"),
+            (_, _, false) => format!("fails if {name}"),
+        }
+    }
+
+    /// Whether the application passed on an error that it could not have avoided.
+    pub fn is_giving_up(&self) -> bool {
+        self.rule == Rule::GivesUp
+    }
+
+    /// The fatal call with its line, if that is known.
+    pub fn call(&self) -> String {
+        match &self.location {
+            Some(location) => format!("{location}: {}", self.request),
+            None => self.request.clone(),
+        }
+    }
+
+    /// Lists another failure of the same cause, if it is at a new line or in a new test.
+    pub(crate) fn add_also(&mut self, other: &Finding) {
+        let place = |it: &Finding| match (&it.location, &it.test) {
+            (Some(location), _) => location.to_string(),
+            (None, Some(test)) => test.clone(),
+            (None, None) => it.request.clone(),
+        };
+        let start = format!("{}, if ", place(other));
+        let is_listed =
+            place(other) == place(self) || self.also.iter().any(|it| it.starts_with(&start));
+        if !is_listed && self.also.len() < ALSO_MAX {
+            self.also.push(start + &other.name);
+        }
+    }
+
+    /// Everything but the title, as labels and values.
+    pub fn details(&self) -> Vec<(&'static str, String)> {
+        let fixture = self.fixture.as_ref().map(|it| format!(", in {it}"));
+        let test = self
+            .test
+            .as_ref()
+            .map(|it| ("test", format!("{it}{}", fixture.unwrap_or_default())));
+        let error = self.kind.map(|_| ("error", self.failure.clone()));
+        let mut details = vec![("call", self.call())];
+        details.extend(test.into_iter().chain(error));
+        details.extend(self.also.iter().map(|it| ("also", it.clone())));
+        details.push(("advice", format!("{} See {}", self.advice, self.link)));
+        details.push(("output", self.output.display().to_string()));
+        details.push(("again", self.again.clone()));
+        details
+    }
+}
+
+/// Such as `CreateAlias in us-east-1 got DependencyTimeoutException, then AlreadyExistsException`.
+pub(crate) fn request_words(request: &TracedRequest) -> String {
+    let ends = request.attempts.iter().map(|it| match &it.end {
+        AttemptEnd::Succeeded => "succeeded".to_owned(),
+        AttemptEnd::NoResponse => "got no response".to_owned(),
+        failed => format!("got {}", failed.code().unwrap_or_default()),
+    });
+    let mut ends: Vec<String> = ends.collect();
+    ends.dedup();
+    format!(
+        "{} in {} {}",
+        request.operation,
+        request.region,
+        ends.join(", then ")
+    )
+}
+
+/// The directory for the files of findings. It is created with the first one.
+pub(crate) struct FindingFiles {
+    pub directory: Option<PathBuf>,
+}
+
+impl FindingFiles {
+    /// Writes a finding's scenario and output, and returns their paths.
+    pub fn write(&mut self, scenario: &Scenario, output: &str) -> anyhow::Result<[PathBuf; 2]> {
+        let directory = match &self.directory {
+            Some(directory) => directory,
+            None => self.directory.insert(default_directory()?),
+        };
+        let write = |extension: &str, text: &str| {
+            let path = directory.join(&scenario.name).with_extension(extension);
+            let written =
+                std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, text));
+            written.with_context(|| format!("writing {}", path.display()))?;
+            anyhow::Ok(path)
+        };
+        Ok([
+            write("yaml", &write_test_faults(scenario))?,
+            write("log", output)?,
+        ])
+    }
+}
+
+/// One that git ignores, or a temporary one if the working directory is read-only.
+fn default_directory() -> anyhow::Result<PathBuf> {
+    let directory = Path::new(DEFAULT_DIRECTORY);
+    let created = std::fs::create_dir_all(directory);
+    match created.and_then(|()| std::fs::write(directory.join(".gitignore"), "*\n")) {
+        Ok(()) => Ok(directory.to_owned()),
+        Err(_) => Ok(tempfile::tempdir()
+            .context("creating a temporary directory")?
+            .keep()),
+    }
+}

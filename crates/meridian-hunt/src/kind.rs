@@ -1,0 +1,114 @@
+//! The kinds of faults, by the names that `--only` takes.
+
+use serde::{Serialize, Serializer};
+
+/// In the order in which they get their turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    RegionsDown,
+    EndingOutages,
+    LastingRefusals,
+    LateReads,
+    SlowRegions,
+    LostAnswers,
+    RefusedCalls,
+    SlowCalls,
+    Rotations,
+    ExpiredMaterial,
+    SecondFaults,
+    DisabledKeys,
+    HungCalls,
+}
+
+impl Kind {
+    pub const ALL: [Kind; 13] = [
+        Kind::RegionsDown,
+        Kind::EndingOutages,
+        Kind::LastingRefusals,
+        Kind::LateReads,
+        Kind::SlowRegions,
+        Kind::LostAnswers,
+        Kind::RefusedCalls,
+        Kind::SlowCalls,
+        Kind::Rotations,
+        Kind::ExpiredMaterial,
+        Kind::SecondFaults,
+        Kind::DisabledKeys,
+        Kind::HungCalls,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Kind::RegionsDown => "regions-down",
+            Kind::EndingOutages => "ending-outages",
+            Kind::LastingRefusals => "lasting-refusals",
+            Kind::LateReads => "late-reads",
+            Kind::SlowRegions => "slow-regions",
+            Kind::LostAnswers => "lost-answers",
+            Kind::RefusedCalls => "refused-calls",
+            Kind::SlowCalls => "slow-calls",
+            Kind::Rotations => "rotations",
+            Kind::ExpiredMaterial => "expired-material",
+            Kind::SecondFaults => "second-faults",
+            Kind::DisabledKeys => "disabled-keys",
+            Kind::HungCalls => "hung-calls",
+        }
+    }
+
+    pub fn from_name(name: &str) -> Option<Kind> {
+        Kind::ALL.into_iter().find(|it| it.name() == name)
+    }
+
+    /// Disabling a key is meant to stop its users, and a hung call costs the SDK's whole timeout.
+    pub(crate) fn is_default(self) -> bool {
+        !matches!(self, Kind::DisabledKeys | Kind::HungCalls)
+    }
+
+    /// The kinds from whose runs this one is planned.
+    pub(crate) fn follows(self) -> &'static [Kind] {
+        match self {
+            Kind::EndingOutages => &[Kind::RegionsDown],
+            Kind::SecondFaults => &[
+                Kind::RegionsDown,
+                Kind::LastingRefusals,
+                Kind::LostAnswers,
+                Kind::LateReads,
+            ],
+            _ => &[],
+        }
+    }
+
+    /// Whether one test can get several at once, because a correct application notices none.
+    pub(crate) fn combines(self) -> bool {
+        matches!(
+            self,
+            Kind::LostAnswers | Kind::RefusedCalls | Kind::SlowCalls | Kind::Rotations
+        )
+    }
+
+    /// Whether it is tried in fixtures, where a failure is only a warning. Nearly every fixture gives
+    /// up under the others.
+    pub(crate) fn applies_to_fixtures(self) -> bool {
+        matches!(
+            self,
+            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers
+        )
+    }
+
+    /// The kinds that `--only` selects.
+    pub(crate) fn selected(only: &[Kind]) -> Vec<Kind> {
+        let is_selected = |kind: &Kind| match only {
+            [] => kind.is_default(),
+            _ => only
+                .iter()
+                .any(|it| it == kind || it.follows().contains(kind)),
+        };
+        Kind::ALL.into_iter().filter(is_selected).collect()
+    }
+}
+
+impl Serialize for Kind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}

@@ -1,0 +1,275 @@
+//! The result of a hunt: what was found, and how much was tried.
+
+mod json;
+mod markdown;
+mod sarif;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use meridian_report::Case;
+use serde::Serialize;
+
+use crate::describe::sentence;
+use crate::finding::{Finding, Severity};
+use crate::kind::Kind;
+use crate::plan::{Candidate, Plan, State};
+use crate::suite::Site;
+
+pub struct Report {
+    /// In the order in which they were found.
+    pub findings: Vec<Finding>,
+    pub notes: Vec<String>,
+    /// With the calm run.
+    pub runs: usize,
+    pub took: Duration,
+    pub calm_took: Duration,
+    /// Zero if no test runner reported.
+    pub tests: usize,
+    /// `--only` chose the kinds.
+    pub(crate) is_restricted: bool,
+    pub(crate) plan: Plan,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    /// Everything was tried, and no error was found.
+    Survived,
+    /// An error was found, accepted or not.
+    Failed,
+    /// No error was found in what was tried.
+    Incomplete,
+    /// None of the selected kinds applies to any call.
+    NothingToTry,
+}
+
+/// What became of the faults of one kind.
+#[derive(Serialize)]
+pub struct KindSummary {
+    pub kind: Kind,
+    pub planned: usize,
+    pub tried: usize,
+    pub errors: usize,
+    pub warnings: usize,
+    /// Why nothing was planned.
+    pub skipped: Option<&'static str>,
+}
+
+/// One site under one kind of fault. The greatest of its faults counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Cell {
+    Survives,
+    Warning,
+    NotTried,
+    Fails,
+}
+
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+impl Report {
+    fn candidates(&self) -> impl Iterator<Item = &Candidate> {
+        self.plan
+            .candidates
+            .iter()
+            .filter(|it| it.state != State::Dropped)
+    }
+
+    /// Each fault that was not tried, with the reason.
+    fn not_tried(&self) -> impl Iterator<Item = (&Candidate, &'static str)> {
+        self.candidates().filter_map(|it| match it.state {
+            State::NotTried(reason) => Some((it, reason)),
+            _ => None,
+        })
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.not_tried().next().is_none()
+    }
+
+    pub fn status(&self) -> Status {
+        if self
+            .findings
+            .iter()
+            .any(|it| it.severity == Severity::Error)
+        {
+            Status::Failed
+        } else if !self.is_complete() {
+            Status::Incomplete
+        } else if self.candidates().next().is_none() {
+            Status::NothingToTry
+        } else {
+            Status::Survived
+        }
+    }
+
+    /// Whether a finding of at least this severity is not in the baseline.
+    pub fn fails_on(&self, severity: Severity) -> bool {
+        self.findings
+            .iter()
+            .any(|it| it.severity >= severity && !it.accepted)
+    }
+
+    pub fn kinds(&self) -> Vec<KindSummary> {
+        let summary = |kind: Kind| {
+            let states = self
+                .candidates()
+                .filter(|it| it.kind == kind)
+                .map(|it| it.state);
+            let states: Vec<State> = states.collect();
+            let with = |state| states.iter().filter(|it| **it == state).count();
+            let first_untried = || {
+                self.not_tried()
+                    .any(|(it, _)| kind.follows().contains(&it.kind))
+            };
+            let skipped = match (self.plan.kinds.contains(&kind), self.is_restricted) {
+                _ if !states.is_empty() => None,
+                (false, true) => Some("not in --only"),
+                (false, false) => Some("only with --only"),
+                (true, _) if first_untried() => Some("planned after faults that were not tried"),
+                (true, _) => Some("no call to which it applies"),
+            };
+            let (errors, warnings) = (
+                with(State::Failed(Severity::Error)),
+                with(State::Failed(Severity::Warning)),
+            );
+            KindSummary {
+                kind,
+                planned: states.len(),
+                tried: with(State::Survived) + errors + warnings,
+                errors,
+                warnings,
+                skipped,
+            }
+        };
+        Kind::ALL.map(summary).into()
+    }
+
+    fn coverage(&self) -> BTreeMap<&Site, BTreeMap<Kind, Cell>> {
+        let mut sites: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+        for candidate in self.candidates() {
+            let cell = match candidate.state {
+                State::Survived => Cell::Survives,
+                State::Failed(Severity::Warning) => Cell::Warning,
+                State::Failed(Severity::Error) => Cell::Fails,
+                _ => Cell::NotTried,
+            };
+            let known = sites
+                .entry(&candidate.site)
+                .or_default()
+                .entry(candidate.kind)
+                .or_insert(cell);
+            *known = cell.max(*known);
+        }
+        sites
+    }
+
+    /// The verdict, and then how much was tried, which kinds were not, and why.
+    pub fn summary(&self) -> (String, String) {
+        let new = |severity| {
+            self.findings
+                .iter()
+                .filter(|it| it.severity == severity && !it.accepted)
+                .count()
+        };
+        let accepted = self.findings.iter().filter(|it| it.accepted).count();
+        let mut verdict = match self.status() {
+            Status::Survived => "your application survives what was tried".to_owned(),
+            Status::Failed if accepted > 0 => count(new(Severity::Error), "new error"),
+            Status::Failed => count(new(Severity::Error), "error"),
+            Status::Incomplete => "no error so far".to_owned(),
+            Status::NothingToTry => "nothing to try".to_owned(),
+        };
+        if new(Severity::Warning) > 0 {
+            verdict += &format!(", {}", count(new(Severity::Warning), "warning"));
+        }
+        if accepted > 0 {
+            verdict += &format!(", {accepted} in the baseline");
+        }
+        if !self.is_complete() {
+            verdict += ", and the hunt is incomplete";
+        }
+        (verdict, self.extent())
+    }
+
+    fn extent(&self) -> String {
+        let kinds = self.kinds();
+        let (tried, planned): (usize, usize) = (
+            kinds.iter().map(|it| it.tried).sum(),
+            kinds.iter().map(|it| it.planned).sum(),
+        );
+        let mut text = format!(
+            "{tried} of {} at {}, in {} and {:.0} s ({:.1} calm runs)",
+            count(planned, "fault"),
+            count(self.coverage().len(), "call site"),
+            count(self.runs, "run"),
+            self.took.as_secs_f64(),
+            self.took.div_duration_f64(self.calm_took),
+        );
+        let mut untried: BTreeMap<&str, BTreeMap<Kind, usize>> = BTreeMap::new();
+        for (candidate, reason) in self.not_tried() {
+            *untried
+                .entry(reason)
+                .or_default()
+                .entry(candidate.kind)
+                .or_default() += 1;
+        }
+        for (reason, kinds) in untried {
+            let kinds: Vec<String> = kinds
+                .iter()
+                .map(|(kind, count)| format!("{count} {}", kind.name()))
+                .collect();
+            text += &format!("; not tried: {} ({reason})", kinds.join(", "));
+        }
+        let reasons: BTreeSet<&str> = kinds.iter().filter_map(|it| it.skipped).collect();
+        for reason in reasons {
+            let skipped = kinds.iter().filter(|it| it.skipped == Some(reason));
+            let names: Vec<&str> = skipped.map(|it| it.kind.name()).collect();
+            text += &format!("; skipped: {} ({reason})", names.join(", "));
+        }
+        text
+    }
+
+    /// A case for each finding, which fails from a severity on, and for each fault that was survived.
+    fn cases(&self, fail_on: Severity) -> Vec<Case> {
+        let found = self.findings.iter().map(|it| {
+            let details = it
+                .details()
+                .into_iter()
+                .map(|(label, text)| format!("{label}: {text}"));
+            let failure = details.collect::<Vec<_>>().join("; ");
+            Case {
+                name: format!("{}: {}", it.id, it.title()),
+                failure: (it.severity >= fail_on && !it.accepted).then_some(failure),
+            }
+        });
+        let survived = self.candidates().filter(|it| it.state == State::Survived);
+        let survived = survived.map(|it| Case {
+            name: name_of(it),
+            failure: None,
+        });
+        found.chain(survived).collect()
+    }
+
+    fn not_tried_names(&self) -> Vec<String> {
+        self.not_tried()
+            .map(|(it, reason)| format!("{} ({reason})", name_of(it)))
+            .collect()
+    }
+
+    /// JUnit XML, with `name` for the suite.
+    pub fn junit(&self, name: &str, fail_on: Severity) -> String {
+        meridian_report::junit_cases(name, &self.cases(fail_on), &self.not_tried_names())
+    }
+}
+
+fn name_of(candidate: &Candidate) -> String {
+    format!(
+        "{}: {}",
+        candidate.site,
+        sentence(&candidate.placements[0].faults)
+    )
+}

@@ -1,0 +1,44 @@
+//! The result of a hunt as JSON. `docs/guide/hunt.md` lists the members.
+
+use serde_json::{Value, json};
+
+use super::{Report, Status};
+use crate::finding::Severity;
+
+impl Report {
+    pub fn json(&self, fail_on: Severity) -> Value {
+        let with = |severity| {
+            self.findings
+                .iter()
+                .filter(|it| it.severity == severity)
+                .collect::<Vec<_>>()
+        };
+        let sites = self.coverage().into_iter().map(|(site, kinds)| {
+            json!({
+                "name": site.to_string(),
+                "operation": site.operation,
+                "file": site.frame.as_ref().map(|it| &it.file),
+                "line": site.frame.as_ref().map(|it| it.line),
+                "kinds": kinds,
+            })
+        });
+        let (verdict, extent) = self.summary();
+        json!({
+            "status": self.status(),
+            "survives": self.status() == Status::Survived,
+            "complete": self.is_complete(),
+            "summary": format!("{verdict}: {extent}"),
+            "findings": with(Severity::Error),
+            "warnings": with(Severity::Warning),
+            "notes": self.notes,
+            "kinds": self.kinds(),
+            "sites": sites.collect::<Vec<_>>(),
+            "cases": self.cases(fail_on),
+            "not_tried": self.not_tried_names(),
+            "tests": self.tests,
+            "runs": self.runs,
+            "seconds": self.took.as_secs_f64(),
+            "calm_seconds": self.calm_took.as_secs_f64(),
+        })
+    }
+}

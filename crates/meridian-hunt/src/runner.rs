@@ -1,0 +1,177 @@
+//! Runs the command once, with some faults and some of its tests.
+
+use std::ffi::OsStr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail};
+use meridian_harness::app::{Exit, Output, run_shell};
+use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
+use meridian_harness::{Control, Interrupted, Plan, Plugins, Status, advice};
+use meridian_report::Application;
+use meridian_scenario::TestFault;
+
+use crate::suite::TestId;
+
+/// How many lines at the end of a command's output stand for its error.
+const ERROR_LINES: usize = 60;
+
+pub struct Runner<'a> {
+    plan: Plan,
+    control: &'a Control,
+    before_each: Option<&'a OsStr>,
+}
+
+/// A finished run.
+pub struct Run {
+    pub trace: Trace,
+    pub application: Application,
+    pub exit: Option<Exit>,
+    /// What the command wrote.
+    pub output: String,
+    pub took: Duration,
+    /// The likely causes, if it made no call.
+    pub no_calls_causes: &'static [&'static str],
+}
+
+impl<'a> Runner<'a> {
+    pub async fn new(
+        plan: &Plan,
+        control: &'a Control,
+        before_each: Option<&'a OsStr>,
+    ) -> anyhow::Result<Runner<'a>> {
+        let mut plan = plan.clone();
+        plan.app.plugins = Some(Arc::new(Plugins::install(plan.command()).await?));
+        Ok(Runner {
+            plan,
+            control,
+            before_each,
+        })
+    }
+
+    /// Runs the selected tests, or all if there is none.
+    ///
+    /// # Errors
+    /// Something cannot be started, the run is interrupted, or Meridian broke a guarantee.
+    pub async fn run(
+        &self,
+        tests: Vec<String>,
+        faults: Vec<TestFault>,
+        time_limit: Duration,
+        stall_limit: Option<Duration>,
+    ) -> anyhow::Result<Run> {
+        let began = Instant::now();
+        let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
+        let output = Output::File(file.path().to_owned());
+        let read_output =
+            || anyhow::Ok(String::from_utf8_lossy(&std::fs::read(file.path())?).into_owned());
+        if let Some(line) = self.before_each {
+            match run_shell(line, &output, &self.control.interrupt).await? {
+                Exit::Interrupted => return Err(Interrupted.into()),
+                exit => {
+                    if let Some(why) = exit.failure() {
+                        bail!("--before-each {why}:\n{}", last_lines(&read_output()?, 15));
+                    }
+                }
+            }
+        }
+        let mut plan = self.plan.clone();
+        plan.set_time_limit(time_limit);
+        (plan.scenario.tests, plan.scenario.test_faults) = (tests, faults);
+        (plan.app.output, plan.app.stall_limit) = (output, stall_limit);
+        let result = meridian_harness::run(&plan, self.control).await?;
+        if result.status() == Status::Interrupted {
+            return Err(Interrupted.into());
+        }
+        if let Some(broken) = &result.outcome.violation {
+            let why = format!(
+                "Meridian broke its promise {}: {}",
+                broken.promise, broken.what
+            );
+            return Err(advice(why, "this is a bug in Meridian: please report it"));
+        }
+        Ok(Run {
+            no_calls_causes: result.no_calls_causes(),
+            exit: result.exit,
+            output: read_output()?,
+            took: began.elapsed(),
+            trace: result.trace,
+            application: result.application,
+        })
+    }
+}
+
+impl Run {
+    pub fn has_run(&self, test: &TestId) -> bool {
+        test.as_ref()
+            .is_none_or(|it| self.trace.tests.contains_key(it))
+    }
+
+    /// How a test failed. One that has not ended failed with the command.
+    pub fn failure_of(&self, test: &TestId) -> Option<TestFailure> {
+        let record = test.as_ref().map(|it| self.trace.tests.get(it));
+        match record.map(|it| it.map(|it| &it.outcome)) {
+            Some(Some(Some(TestOutcome::Failed(failure)))) => Some(TestFailure {
+                message: without_colours(&failure.message),
+                ..failure.clone()
+            }),
+            Some(None | Some(Some(_))) => None,
+            None | Some(Some(None)) => self.command_failure(),
+        }
+    }
+
+    /// Whether the run was stopped before a test, or the whole command, had ended.
+    pub fn was_stopped_in(&self, test: &TestId) -> bool {
+        let record = test.as_ref().and_then(|it| self.trace.tests.get(it));
+        self.exit == Some(Exit::TimedOut) && record.is_none_or(|it| it.outcome.is_none())
+    }
+
+    pub fn has_passed(&self, test: &TestId) -> bool {
+        self.has_run(test) && self.failure_of(test).is_none()
+    }
+
+    fn command_failure(&self) -> Option<TestFailure> {
+        let why = format!("the command {}", self.exit?.failure()?);
+        let details = without_colours(&last_lines(&self.output, ERROR_LINES));
+        let names_error = |it: &&str| {
+            let words = ["Error", "Exception", "error", "panic"];
+            !it.starts_with(char::is_whitespace) && words.iter().any(|word| it.contains(word))
+        };
+        let last = || details.lines().rfind(|it| !it.trim().is_empty());
+        let said = details.lines().rfind(names_error).or_else(last);
+        Some(TestFailure {
+            message: match said.filter(|_| self.exit != Some(Exit::TimedOut)) {
+                Some(said) => format!("{} ({why})", said.trim()),
+                None => why,
+            },
+            details,
+            ..TestFailure::default()
+        })
+    }
+}
+
+pub fn last_lines(output: &str, count: usize) -> String {
+    let mut lines: Vec<&str> = output.lines().rev().take(count).collect();
+    lines.reverse();
+    lines.join("\n")
+}
+
+/// Removes terminal escape sequences and other control characters, which XML forbids.
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\x1b[");
+    let first = parts.next().unwrap_or_default();
+    let rest = parts.filter_map(|it| Some(it.split_once(|c: char| c.is_ascii_alphabetic())?.1));
+    let chars = std::iter::once(first).chain(rest).flat_map(str::chars);
+    chars
+        .filter(|it| !it.is_control() || it.is_ascii_whitespace() && *it != '\x0c')
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn colours_and_control_characters_are_removed() {
+        let text = "\x1b[1;31mError\x1b[0m:\x07 no\tkey\n";
+        assert_eq!(super::without_colours(text), "Error: no\tkey\n");
+    }
+}

@@ -1,0 +1,123 @@
+//! Updates the plan after a trial: what is done, what another test has to try, and what follows.
+
+use super::Search;
+use crate::finding::Severity;
+use crate::kind::Kind;
+use crate::plan::State;
+use crate::schedule::Trial;
+use crate::verdict::{Evidence, Problem, Verdict};
+
+/// How many more tests get a lasting refusal whose error the application swallowed.
+const SWALLOWED_RETRIES: usize = 5;
+
+const NOT_REACHED: &str = "the test did not make the call again";
+const TEST_TIMEOUT: &str = "the test's own timeout is shorter than the fault";
+
+impl Search<'_> {
+    /// Records a verdict that is not a problem.
+    pub(super) fn settle(
+        &self,
+        trial: &Trial,
+        evidence: &Evidence<'_>,
+        verdict: &Verdict,
+        was_alone: bool,
+    ) {
+        if let Verdict::TestTimedOut = verdict {
+            let is_final = was_alone && trial.0.len() == 1;
+            let mut progress = self.progress.borrow_mut();
+            for member in &trial.0 {
+                let candidate = &mut progress.plan.candidates[member.candidate];
+                candidate.runs_alone = true;
+                candidate.state = if is_final {
+                    State::NotTried(TEST_TIMEOUT)
+                } else {
+                    State::Waiting
+                };
+            }
+            return;
+        }
+        self.plan_follow_ups(trial, evidence, None);
+        let mut first = 0;
+        for member in &trial.0 {
+            let began =
+                (first..first + member.faults.len()).all(|it| evidence.trigger(it).is_some());
+            first += member.faults.len();
+            let single = Trial(vec![member.clone()]);
+            match began {
+                true if self.retry_elsewhere(&single, evidence) => {}
+                true => self.set_state(&single, State::Survived),
+                false => self.miss(&single, was_alone && trial.0.len() == 1),
+            }
+        }
+    }
+
+    /// A test that passes although its application swallowed an error may just not check enough, so
+    /// a few other tests get the fault too. Returns whether one will.
+    fn retry_elsewhere(&self, trial: &Trial, evidence: &Evidence<'_>) -> bool {
+        let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
+        let has_other_test = candidate
+            .placements
+            .iter()
+            .any(|it| it.test() != trial.test());
+        let retries = candidate.kind == Kind::LastingRefusals
+            && has_other_test
+            && candidate.swallowed < SWALLOWED_RETRIES
+            && evidence.swallows_error();
+        if retries {
+            candidate.swallowed += 1;
+            candidate.state = State::Waiting;
+            candidate.placements.retain(|it| it.test() != trial.test());
+        }
+        retries
+    }
+
+    /// Plans from a run in which the application coped with its faults, or gave up.
+    pub(super) fn plan_follow_ups(
+        &self,
+        trial: &Trial,
+        evidence: &Evidence<'_>,
+        problem: Option<&Problem>,
+    ) {
+        let plan = &mut self.progress.borrow_mut().plan;
+        let kind = plan.candidates[trial.0[0].candidate].kind;
+        let is_error = problem.is_some_and(|it| it.severity == Severity::Error);
+        if is_error || !Kind::SecondFaults.follows().contains(&kind) {
+            return;
+        }
+        for (index, fault) in evidence.faults.iter().enumerate() {
+            if let Some(trigger) = evidence.trigger(index) {
+                plan.add_follow_ups(fault, trigger, &evidence.run.trace, &self.suite);
+            }
+        }
+    }
+
+    /// The test did not make the call. Another test gets the fault, and in the end a run of its own.
+    pub(super) fn miss(&self, trial: &Trial, was_alone: bool) {
+        let mut progress = self.progress.borrow_mut();
+        for member in &trial.0 {
+            let candidate = &mut progress.plan.candidates[member.candidate];
+            candidate.misses += 1;
+            candidate.state = State::Waiting;
+            let has_other_test = candidate
+                .placements
+                .iter()
+                .any(|it| it.test() != trial.test());
+            if has_other_test && candidate.misses <= 2 {
+                candidate.placements.retain(|it| it.test() != trial.test());
+            } else if !candidate.kind.follows().is_empty() {
+                candidate.state = State::Dropped;
+            } else if was_alone && trial.0.len() == 1 {
+                candidate.state = State::NotTried(NOT_REACHED);
+            } else {
+                candidate.runs_alone = true;
+            }
+        }
+    }
+
+    pub(super) fn set_state(&self, trial: &Trial, state: State) {
+        let mut progress = self.progress.borrow_mut();
+        for member in &trial.0 {
+            progress.plan.candidates[member.candidate].state = state;
+        }
+    }
+}

@@ -1,0 +1,321 @@
+//! From a failure to a finding: halves the faults, shrinks them, and repeats the failure with its
+//! test alone.
+
+use meridian_chaos::Effect;
+use meridian_scenario::test_fault::Until;
+use meridian_scenario::{Limit, LimitKind, TestEffect, TestFault};
+
+use super::control::UNCONFIRMED;
+use super::{Event, Search};
+use crate::cause::{Cause, Rule};
+use crate::describe::sentence;
+use crate::finding::{Finding, Location, Severity, request_words};
+use crate::plan::State;
+use crate::rules::STALE_READS;
+use crate::runner::Run;
+use crate::schedule::Trial;
+use crate::verdict::{Problem, Verdict, missing_material};
+
+const HALVING_UNFINISHED: &str =
+    "its test failed under several faults, and the budget ran out while halving them";
+const NOT_REPEATED: &str = "its test failed once, and then passed under the same fault";
+
+/// What a trial does when its test runs alone.
+enum Repeat {
+    Fails(Box<(Problem, Run)>),
+    Passes(Box<Run>),
+    OutOfTime,
+}
+
+impl Search<'_> {
+    async fn repeat(&self, trial: &Trial) -> anyhow::Result<Repeat> {
+        let faults = trial.faults();
+        let Some(run) = self.run(trial.test(), faults.clone()).await? else {
+            return Ok(Repeat::OutOfTime);
+        };
+        Ok(match self.evidence(&run, &faults, 0).verdict() {
+            Verdict::Problem(problem) => Repeat::Fails(Box::new((*problem, run))),
+            _ => Repeat::Passes(Box::new(run)),
+        })
+    }
+
+    /// Settles a trial whose test failed in `run`.
+    pub(super) async fn verify(
+        &self,
+        trial: &Trial,
+        problem: Problem,
+        run: &Run,
+        was_alone: bool,
+    ) -> anyhow::Result<()> {
+        let mut trial = trial.clone();
+        if trial.0.len() > 1 && problem.is_direct {
+            let blamed = Trial(vec![trial.0[problem.blamed].clone()]);
+            self.set_state(&trial, State::Waiting);
+            self.set_state(&blamed, State::Running);
+            return Box::pin(self.verify(
+                &blamed,
+                Problem {
+                    blamed: 0,
+                    ..problem
+                },
+                run,
+                false,
+            ))
+            .await;
+        }
+        if trial.0.len() == 1 && self.is_known(&problem) {
+            return self.record(&trial, &problem, run, false);
+        }
+        let needs_control = !problem.is_direct || !self.progress.borrow().has_control;
+        if needs_control && !self.control(&trial).await? {
+            return Ok(());
+        }
+        // The scenario for a key that is left over counts the keys of its test alone.
+        let needs_own_run = problem.cause.rule == Rule::KeyLeftOver && !was_alone;
+        if problem.is_direct && problem.severity == Severity::Warning && !needs_own_run {
+            return self.record(&trial, &problem, run, false);
+        }
+        if trial.0.len() > 1 {
+            let Some(smaller) = self.halve(&trial).await? else {
+                self.set_state(&trial, State::NotTried(HALVING_UNFINISHED));
+                return Ok(());
+            };
+            self.set_state(&trial, State::Waiting);
+            self.set_state(&smaller, State::Running);
+            trial = smaller;
+        }
+        self.confirm(&trial, &problem, was_alone).await
+    }
+
+    /// Whether a finding already explains a problem, so that it needs no runs of its own.
+    fn is_known(&self, problem: &Problem) -> bool {
+        let line = problem.frame.as_ref().map(|it| (&it.file, it.line));
+        let findings = &self.progress.borrow().findings;
+        findings.iter().any(|it| {
+            let is_same_line =
+                line.is_some() && it.location.as_ref().map(|it| (&it.file, it.line)) == line;
+            it.id == problem.cause.id && (problem.is_direct || is_same_line)
+        })
+    }
+
+    /// The smallest part of a trial that still fails. Nothing if the budget ran out.
+    async fn halve(&self, trial: &Trial) -> anyhow::Result<Option<Trial>> {
+        let mut members = &trial.0[..];
+        'smaller: while members.len() > 1 {
+            let (left, right) = members.split_at(members.len() / 2);
+            for half in [left, right] {
+                match self.repeat(&Trial(half.to_vec())).await? {
+                    Repeat::Fails(_) => {
+                        members = half;
+                        continue 'smaller;
+                    }
+                    Repeat::Passes(_) => {}
+                    Repeat::OutOfTime => return Ok(None),
+                }
+            }
+            break;
+        }
+        Ok(Some(Trial(members.to_vec())))
+    }
+
+    /// Repeats a failure with its test alone, in its smallest form that fails.
+    async fn confirm(
+        &self,
+        trial: &Trial,
+        problem: &Problem,
+        was_alone: bool,
+    ) -> anyhow::Result<()> {
+        // After a failure that no other test can have caused, one pass does not decide.
+        let repeats = std::iter::repeat_n(trial.clone(), 1 + usize::from(was_alone));
+        let forms: Vec<Trial> = shrink(trial, problem).into_iter().chain(repeats).collect();
+        for (index, form) in forms.iter().enumerate() {
+            let is_last = index + 1 == forms.len();
+            match self.repeat(form).await? {
+                Repeat::Fails(failed) => {
+                    return self.conclude(form, *failed, was_alone && is_last).await;
+                }
+                Repeat::Passes(run) if is_last => {
+                    let faults = form.faults();
+                    let evidence = self.evidence(&run, &faults, 0);
+                    match evidence.verdict() {
+                        Verdict::Survived if was_alone => {
+                            self.set_state(trial, State::NotTried(NOT_REPEATED))
+                        }
+                        Verdict::NotReached { test_failed: true }
+                            if !self.control(trial).await? => {}
+                        verdict => self.settle(trial, &evidence, &verdict, true),
+                    }
+                }
+                Repeat::Passes(_) => {}
+                Repeat::OutOfTime => {
+                    self.set_state(trial, State::NotTried(UNCONFIRMED));
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Records a repeated failure, unless it may be chance.
+    async fn conclude(
+        &self,
+        trial: &Trial,
+        (problem, run): (Problem, Run),
+        sometimes: bool,
+    ) -> anyhow::Result<()> {
+        if !problem.is_direct && !self.is_known(&problem) {
+            // Nothing in the error points to the fault, so the test has to fail and pass once more.
+            let doubt = match self.repeat(trial).await? {
+                Repeat::Fails(_) if !sometimes => None,
+                Repeat::OutOfTime => Some(UNCONFIRMED),
+                _ => Some(NOT_REPEATED),
+            };
+            if !self.control(trial).await? {
+                return Ok(());
+            }
+            if let Some(reason) = doubt {
+                self.set_state(trial, State::NotTried(reason));
+                return Ok(());
+            }
+        }
+        self.record(trial, &problem, &run, sometimes)
+    }
+
+    /// Adds a problem to the finding of its cause, or reports a new one.
+    fn record(
+        &self,
+        trial: &Trial,
+        problem: &Problem,
+        run: &Run,
+        sometimes: bool,
+    ) -> anyhow::Result<()> {
+        let faults = trial.faults();
+        let mut finding = self.finding(problem, &faults);
+        let mut progress = self.progress.borrow_mut();
+        for member in &trial.0 {
+            let candidate = &mut progress.plan.candidates[member.candidate];
+            // An outage that begins at one site can be survived there, and break a later one.
+            let hit_other_site = matches!(faults[problem.blamed].effect, TestEffect::Outage { .. })
+                && problem.is_direct
+                && problem.fatal.end().is_injected()
+                && (&problem.frame, &problem.fatal.operation)
+                    != (&candidate.site.frame, &candidate.site.operation);
+            candidate.state = match hit_other_site {
+                true => State::Survived,
+                false => State::Failed(problem.severity),
+            };
+            finding.kind = Some(candidate.kind);
+        }
+        finding.sometimes = sometimes;
+        if let Some(known) = progress.findings.iter_mut().find(|it| it.id == finding.id) {
+            known.add_also(&finding);
+            return Ok(());
+        }
+        drop(progress);
+        let tests = self.selection(&[trial.test()]);
+        // The test itself passes in these cases.
+        let limit = match problem.cause.rule {
+            Rule::KeyLeftOver => Some(LimitKind::KeysLeft(
+                run.application.keys_left.saturating_sub(1),
+            )),
+            Rule::MissingMaterial => Some(LimitKind::ReplicasCanDecrypt),
+            _ => None,
+        };
+        self.publish(finding, tests, faults, limit, &run.output)
+    }
+
+    /// Reports harm that the application does without any fault.
+    pub(super) fn report_calm_harm(&self) -> anyhow::Result<()> {
+        let Some((error, request)) = missing_material(&self.calm) else {
+            return Ok(());
+        };
+        let problem = Problem {
+            cause: Cause::new(Rule::MissingMaterial, &[]),
+            severity: Severity::Error,
+            blamed: 0,
+            fatal: request.clone(),
+            frame: self.suite.frame(request).cloned(),
+            error,
+            is_direct: true,
+            noticed: 0,
+        };
+        let finding = Finding {
+            name: "no fault at all".into(),
+            ..self.finding(&problem, &[])
+        };
+        let limit = Some(LimitKind::ReplicasCanDecrypt);
+        self.publish(finding, Vec::new(), Vec::new(), limit, &self.calm.output)
+    }
+
+    /// A finding without its files.
+    fn finding(&self, problem: &Problem, faults: &[TestFault]) -> Finding {
+        let (Cause { rule, id }, scope) = (problem.cause.clone(), &problem.fatal.scope);
+        Finding {
+            severity: problem.severity,
+            kind: None,
+            name: sentence(faults),
+            test: scope.test.clone(),
+            fixture: scope.fixture.clone(),
+            location: problem.frame.clone().map(|it| Location {
+                file: it.file,
+                line: it.line,
+                function: it.function,
+            }),
+            request: request_words(&problem.fatal),
+            failure: problem.error.chars().take(500).collect(),
+            advice: rule.advice(),
+            link: rule.link(),
+            also: Vec::new(),
+            sometimes: false,
+            accepted: self.options.baseline.accepts(&id),
+            output: Default::default(),
+            scenario: Default::default(),
+            again: String::new(),
+            id,
+            rule,
+        }
+    }
+
+    fn publish(
+        &self,
+        mut finding: Finding,
+        tests: Vec<String>,
+        faults: Vec<TestFault>,
+        limit: Option<LimitKind>,
+        output: &str,
+    ) -> anyhow::Result<()> {
+        let mut scenario = self.options.plan.scenario.clone();
+        (scenario.name, scenario.about) = (finding.id.clone(), finding.title());
+        (scenario.tests, scenario.test_faults) = (tests, faults);
+        scenario.limits.extend(limit.map(|what| Limit {
+            operation: None,
+            what,
+        }));
+        [finding.scenario, finding.output] =
+            self.progress.borrow_mut().files.write(&scenario, output)?;
+        finding.again = (self.options.again)(&finding.scenario);
+        (self.options.on_event)(Event::Finding(&finding));
+        self.progress.borrow_mut().findings.push(finding);
+        Ok(())
+    }
+}
+
+/// The trial with a fault that ends right after the fatal request, and not after some time, so that
+/// it repeats on any machine.
+fn shrink(trial: &Trial, problem: &Problem) -> Option<Trial> {
+    let [member] = &trial.0[..] else { return None };
+    let mut member = member.clone();
+    let fault = member.faults.get_mut(problem.blamed)?;
+    // What these have delayed stays late after their end.
+    let outlasts_its_end = matches!(&fault.effect, TestEffect::Fault(it)
+        if matches!(it.0.effect, Some(Effect::Delay(_) | Effect::SlowReplicas(_))));
+    if outlasts_its_end || !(1..=STALE_READS).contains(&problem.noticed) {
+        return None;
+    }
+    fault.lasting.take()?;
+    fault.until = Some(Until {
+        requests: problem.noticed,
+        region: problem.fatal.region.to_string(),
+    });
+    Some(Trial(vec![member]))
+}

@@ -1,0 +1,278 @@
+//! What the calm run shows: the call sites, and which test reaches each.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fmt;
+
+use meridian_harness::trace::{Frame, Trace, TracedRequest};
+use meridian_kms::{Operation, RegionName};
+use meridian_scenario::{Phase, TestEffect, TestFault};
+
+/// The ID of a test. Nothing stands for the command as a whole.
+pub type TestId = Option<String>;
+
+/// How many requests before and after a call the rules look at, and how many calls of one site in
+/// one test. These keep planning linear for a server under load.
+const CONTEXT_REQUESTS: usize = 500;
+const CALLS_PER_SITE: usize = 20;
+
+/// A line of code and the operation that it calls.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Site {
+    pub frame: Option<Frame>,
+    /// Stands in for an unknown line: the test, or else the preceding operation.
+    pub context: String,
+    pub operation: String,
+}
+
+impl fmt::Display for Site {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.frame {
+            Some(frame) => write!(f, "{} at {}:{}", self.operation, frame.file, frame.line),
+            None => write!(f, "{} {}", self.operation, self.context),
+        }
+    }
+}
+
+/// One request among the others of its test.
+pub struct Call<'a> {
+    pub request: &'a TracedRequest,
+    pub site: Site,
+    pub earlier: &'a [&'a TracedRequest],
+    later: &'a [&'a TracedRequest],
+    /// As [`TestFault::call`].
+    number: usize,
+}
+
+impl<'a> Call<'a> {
+    /// The later requests that a fault at this call can affect.
+    pub fn later(&self) -> impl Iterator<Item = &'a TracedRequest> + use<'a> {
+        let request = self.request;
+        self.later
+            .iter()
+            .copied()
+            .filter(move |it| it.shares_faults_with(request))
+    }
+
+    /// A fault that begins at this call.
+    pub fn fault(&self, effect: TestEffect) -> TestFault {
+        let request = self.request;
+        TestFault {
+            test: request.scope.test.clone(),
+            phase: request.scope.phase,
+            fixture: request.scope.fixture.clone(),
+            function: request.stack.first().map(Frame::function_path),
+            region: request.region.to_string(),
+            operation: request.operation.clone(),
+            call: self.number,
+            effect,
+            until: None,
+            lasting: None,
+        }
+    }
+}
+
+#[derive(Default)]
+pub struct Suite {
+    /// Whether a test runner reported.
+    pub has_tests: bool,
+    /// Whether the application has a key or makes a call in a second region.
+    pub is_multi_region: bool,
+    /// The regions in which it uses or describes a key.
+    pub regions_with_reads: BTreeSet<RegionName>,
+    /// Lines that pass on any operation, such as that of a retry helper. Their callers are the sites.
+    wrappers: BTreeSet<Frame>,
+    sites: BTreeSet<(Site, RegionName)>,
+    /// The regions to which a line, known or not, sends an operation in a test.
+    regions_of_line: BTreeMap<(Option<Frame>, String, TestId), BTreeSet<RegionName>>,
+    /// The errors that an operation of a test gets without any fault.
+    expected_errors: BTreeMap<(TestId, String), BTreeSet<String>>,
+}
+
+/// The requests of each test, in their order.
+pub fn by_test(trace: &Trace) -> BTreeMap<&TestId, Vec<&TracedRequest>> {
+    let mut tests: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for request in &trace.requests {
+        tests.entry(&request.scope.test).or_default().push(request);
+    }
+    tests
+}
+
+/// Whether a replica could answer it just as well.
+pub fn reads_a_key(request: &TracedRequest) -> bool {
+    let describes = |it| matches!(it, Operation::DescribeKey | Operation::GetPublicKey);
+    request
+        .kms_operation()
+        .is_some_and(|it| it.is_use() || describes(it))
+}
+
+impl Suite {
+    pub fn of(calm: &Trace) -> Suite {
+        let mut suite = Suite {
+            has_tests: !calm.tests.is_empty(),
+            wrappers: wrappers(&calm.requests),
+            ..Suite::default()
+        };
+        let mut regions = BTreeSet::new();
+        for (test, requests) in by_test(calm) {
+            for (index, request) in requests.iter().enumerate() {
+                let site = suite.site(&requests[..index], request);
+                if let Some(code) = request.end().code() {
+                    let errors = suite
+                        .expected_errors
+                        .entry((test.clone(), request.operation.clone()));
+                    errors.or_default().insert(code.to_owned());
+                }
+                let line = (site.frame.clone(), site.operation.clone(), test.clone());
+                suite
+                    .regions_of_line
+                    .entry(line)
+                    .or_default()
+                    .insert(request.region.clone());
+                suite.sites.insert((site, request.region.clone()));
+                if request.kms_operation().is_some() {
+                    regions.insert(&request.region);
+                    regions.extend(&request.target_region);
+                    regions.extend(request.key_facts.iter().flat_map(|it| &it.others));
+                }
+                if reads_a_key(request) && !request.is_from_test_code() {
+                    suite.regions_with_reads.insert(request.region.clone());
+                }
+            }
+        }
+        suite.is_multi_region = regions.len() > 1;
+        suite
+    }
+
+    /// The line that is responsible for a request.
+    pub fn frame<'r>(&self, request: &'r TracedRequest) -> Option<&'r Frame> {
+        let mut frames = request.stack.iter();
+        frames
+            .find(|it| !self.wrappers.contains(it))
+            .or(request.stack.last())
+    }
+
+    fn site(&self, earlier: &[&TracedRequest], request: &TracedRequest) -> Site {
+        let frame = self.frame(request).cloned();
+        let context = match (&frame, &request.scope.test, earlier.last()) {
+            (Some(_), ..) => String::new(),
+            (None, Some(test), _) => format!("in {test}"),
+            (None, None, Some(previous)) => format!("after {}", previous.operation),
+            (None, None, None) => "as the first call".to_owned(),
+        };
+        let operation = request.operation.clone();
+        Site {
+            frame,
+            context,
+            operation,
+        }
+    }
+
+    /// Whether a fixture, a hook, or code between the tests makes a request.
+    pub fn is_in_fixture(&self, request: &TracedRequest) -> bool {
+        request.scope.phase != Phase::Body || request.scope.shared && self.has_tests
+    }
+
+    /// Whether the calm run has such a call.
+    pub fn has_seen(&self, call: &Call<'_>) -> bool {
+        self.sites
+            .contains(&(call.site.clone(), call.request.region.clone()))
+    }
+
+    fn errors_expected_of(&self, request: &TracedRequest) -> Option<&BTreeSet<String>> {
+        self.expected_errors
+            .get(&(request.scope.test.clone(), request.operation.clone()))
+    }
+
+    /// Whether the test gets the error of a failed request in the calm run too.
+    pub fn expects_error_of(&self, request: &TracedRequest) -> bool {
+        let codes = self.errors_expected_of(request).zip(request.end().code());
+        codes.is_some_and(|(expected, code)| expected.contains(code))
+    }
+
+    /// Whether the test gets any error from the operation of a request in the calm run.
+    pub fn expects_any_error_at(&self, request: &TracedRequest) -> bool {
+        self.errors_expected_of(request).is_some()
+    }
+
+    /// The other regions that could serve a request. A line that one test sends to several regions
+    /// means each of them, so none of those can stand in for another.
+    pub fn spare_regions<'r>(&self, request: &'r TracedRequest) -> Vec<&'r RegionName> {
+        let is_use = request.kms_operation().is_some_and(Operation::is_use);
+        let facts = request.key_facts.iter().filter(|_| is_use);
+        let line = (
+            self.frame(request).cloned(),
+            request.operation.clone(),
+            request.scope.test.clone(),
+        );
+        let called = self.regions_of_line.get(&line);
+        let is_called = |region: &RegionName| called.is_some_and(|it| it.contains(region));
+        facts
+            .flat_map(|it| &it.usable_in)
+            .filter(|it| !is_called(it))
+            .collect()
+    }
+
+    /// The calls among the requests of one test at which faults may begin. Where the body of a test
+    /// runs application code, its own direct calls only prepare and check, and are left out.
+    pub fn calls<'a>(&self, requests: &'a [&'a TracedRequest]) -> Vec<Call<'a>> {
+        let mut body = requests.iter().filter(|it| !self.is_in_fixture(it));
+        let runs_application = body.any(|it| !it.is_from_test_code());
+        let (mut numbers, mut per_site) = (HashMap::new(), BTreeMap::new());
+        let mut calls = Vec::new();
+        for (index, &request) in requests.iter().enumerate() {
+            let scope = &request.scope;
+            let mut count = |function: Option<String>| {
+                let place = (
+                    scope.phase as u8,
+                    &scope.fixture,
+                    &request.region,
+                    &request.operation,
+                );
+                let number: &mut usize = numbers.entry((place, function)).or_default();
+                *number += 1;
+                *number
+            };
+            // A fault without a function counts the calls of all functions.
+            let (of_all, function) = (count(None), request.stack.first().map(Frame::function_path));
+            let number = function.map_or(of_all, |it| count(Some(it)));
+            if runs_application && request.is_from_test_code() && !self.is_in_fixture(request) {
+                continue;
+            }
+            let earlier = &requests[index.saturating_sub(CONTEXT_REQUESTS)..index];
+            let site = self.site(earlier, request);
+            let seen: &mut usize = per_site.entry((site.clone(), &request.region)).or_default();
+            *seen += 1;
+            if *seen <= CALLS_PER_SITE {
+                let later = &requests[index + 1..requests.len().min(index + CONTEXT_REQUESTS)];
+                calls.push(Call {
+                    request,
+                    site,
+                    earlier,
+                    later,
+                    number,
+                });
+            }
+        }
+        calls
+    }
+}
+
+/// The frames through which different callers send different operations.
+fn wrappers(requests: &[TracedRequest]) -> BTreeSet<Frame> {
+    let mut callers: BTreeMap<&Frame, BTreeMap<&Frame, BTreeSet<&str>>> = BTreeMap::new();
+    let mut called_by_tests = BTreeSet::new();
+    for request in requests {
+        for (frame, caller) in request.stack.iter().zip(request.stack.iter().skip(1)) {
+            if frame.in_test != caller.in_test {
+                called_by_tests.insert(frame);
+            }
+            let operations = callers.entry(frame).or_default().entry(caller).or_default();
+            operations.insert(&request.operation);
+        }
+    }
+    let wrappers = callers.into_iter().filter(|(frame, callers)| {
+        let first = callers.values().next();
+        !called_by_tests.contains(frame) && callers.values().any(|it| Some(it) != first)
+    });
+    wrappers.map(|(frame, _)| frame.clone()).collect()
+}

@@ -1,0 +1,106 @@
+//! Harm that no test asserts: keys that are left over, and material that replicas lack.
+
+use meridian_chaos::Effect;
+use meridian_harness::trace::{AttemptEnd, Trace, TracedRequest};
+use meridian_kms::Operation;
+use meridian_scenario::{TestEffect, TestFault};
+
+use super::{Evidence, Problem};
+use crate::cause::Rule;
+use crate::runner::Run;
+
+impl Evidence<'_> {
+    /// What a test that passes does not notice.
+    pub(super) fn unnoticed_harm(
+        &self,
+        fault: usize,
+        requests: &[&TracedRequest],
+    ) -> Option<Problem> {
+        let trigger = self.trigger_request(fault);
+        let effect = &self.faults[fault].effect;
+        if *effect == TestEffect::Lose && self.leaves_key(&self.faults[fault]) {
+            let error = "a key is left over that nobody uses".to_owned();
+            let problem = self.problem(Rule::KeyLeftOver, fault, trigger, false, error);
+            return Some(Problem {
+                is_direct: true,
+                ..problem
+            });
+        }
+        let expires = matches!(effect, TestEffect::Fault(it) if matches!(it.0.effect, Some(Effect::ExpireMaterial(()))));
+        if expires || missing_material(self.calm).is_some() {
+            return None;
+        }
+        let (error, request) = missing_material(self.run)?;
+        let is_own = requests.iter().any(|it| std::ptr::eq(*it, request));
+        is_own.then(|| {
+            self.problem(
+                Rule::MissingMaterial,
+                fault,
+                trigger,
+                self.suite.is_in_fixture(trigger),
+                error,
+            )
+        })
+    }
+
+    /// Whether the calls of a fault created more keys than in the calm run, and nobody deleted them.
+    fn leaves_key(&self, fault: &TestFault) -> bool {
+        let (run, calm) = (&self.run.trace, &self.calm.trace);
+        let created = |trace| {
+            let creates =
+                calls_of(trace, Operation::CreateKey).filter(|it| it.is_counted_by(fault));
+            let attempts = creates.flat_map(|it| &it.attempts);
+            attempts
+                .filter(|it| matches!(it.end, AttemptEnd::Succeeded | AttemptEnd::Lost(_)))
+                .count()
+        };
+        let deleted = |trace| {
+            let deletes = calls_of(trace, Operation::ScheduleKeyDeletion);
+            deletes
+                .filter(|it| it.scope.test == fault.test && it.scope.phase == fault.phase)
+                .count()
+        };
+        // A clean-up may find the key later. No response has named it.
+        let is_unnamed =
+            |it: &TracedRequest| calls_of(run, Operation::CreateKey).all(|new| new.key != it.key);
+        created(run) > created(calm)
+            && deleted(run) <= deleted(calm)
+            && !calls_of(run, Operation::ScheduleKeyDeletion).any(is_unnamed)
+    }
+}
+
+fn calls_of(trace: &Trace, operation: Operation) -> impl Iterator<Item = &TracedRequest> {
+    let requests = trace.requests.iter();
+    requests.filter(move |it| it.operation == operation.name())
+}
+
+/// Ciphertexts that the replicas of their key cannot decrypt at the end of a run: in words, and the
+/// last request that imported or deleted material of such a key.
+pub fn missing_material(run: &Run) -> Option<(String, &TracedRequest)> {
+    let risk = run
+        .application
+        .at_risk
+        .iter()
+        .find(|it| it.replicated > 0)?;
+    let has_replicas = |it: &&TracedRequest| {
+        it.key_facts
+            .as_ref()
+            .is_some_and(|it| !it.others.is_empty())
+    };
+    let on_key = run
+        .trace
+        .requests
+        .iter()
+        .filter(|it| it.key.is_some_and(|key| risk.keys.contains(&key)));
+    let changes_material = |it: &&TracedRequest| {
+        matches!(
+            it.kms_operation(),
+            Some(Operation::ImportKeyMaterial | Operation::DeleteImportedKeyMaterial)
+        )
+    };
+    let request = on_key.max_by_key(|it| (has_replicas(it), changes_material(it)))?;
+    let (region, count) = (&risk.region, risk.replicated);
+    let words =
+        format!("ciphertexts open only in {region}, though other regions have their key ({count})");
+    Some((words, request))
+}

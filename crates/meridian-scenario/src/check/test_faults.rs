@@ -1,0 +1,90 @@
+//! Mistakes in the tests and test faults of a scenario.
+
+use meridian_chaos::{At, Fault, Nodes, UNAVAILABLE};
+use meridian_kms::{ErrorCode, Operation, RegionName};
+use meridian_proto::v1;
+
+use super::Check;
+use crate::action::regions_of;
+use crate::scenario::VERSION_WITH_TESTS;
+use crate::test_fault::{TestEffect, TestFault};
+
+impl Check<'_> {
+    pub(super) fn tests(&mut self) {
+        let scenario = self.scenario;
+        if scenario.names_tests() && scenario.version != VERSION_WITH_TESTS {
+            let what = format!("tests and test_faults need version {VERSION_WITH_TESTS}");
+            self.wrong(&["version"], what);
+        }
+        for (index, fault) in scenario.test_faults.iter().enumerate() {
+            self.path = vec!["test_faults".into(), index.to_string()];
+            self.test_fault(fault);
+        }
+        self.path.clear();
+    }
+
+    fn test_fault(&mut self, fault: &TestFault) {
+        self.unless_ok(&["region"], region(&fault.region));
+        if fault.call == 0 {
+            self.wrong(&["call"], "calls are counted from 1");
+        }
+        let is_counted = matches!(fault.effect, TestEffect::Stale(_) | TestEffect::Fault(_));
+        if !is_counted && (fault.until.is_some() || fault.lasting.is_some()) {
+            self.wrong(&["effect"], "until and for go with stale and fault");
+        }
+        if let Some(until) = &fault.until {
+            self.unless_ok(&["until", "region"], region(&until.region));
+        }
+        // A fault of the cluster can also start at a call of IAM or STS.
+        if !matches!(fault.effect, TestEffect::Fault(_)) {
+            self.unless_ok(&["operation"], operation(&fault.operation));
+        }
+        let effect = match &fault.effect {
+            TestEffect::Refuse { attempts: 0, .. } => Err("attempts is at least 1".to_owned()),
+            TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => error_code(code),
+            TestEffect::Fault(fault) => self.cluster_fault(&fault.0),
+            TestEffect::OtherClient {
+                operation: name,
+                region: place,
+            } => operation(name).and(region(place)),
+            TestEffect::Lose | TestEffect::Delay(_) | TestEffect::Hang | TestEffect::Stale(_) => {
+                Ok(())
+            }
+        };
+        self.unless_ok(&["effect"], effect);
+    }
+
+    /// Any region may be named, since a region starts on first use.
+    fn cluster_fault(&self, fault: &v1::Fault) -> Result<(), String> {
+        let ids: Vec<u64> = (1..=self.scenario.topology.nodes_per_region).collect();
+        let regions = regions_of(fault);
+        regions.iter().try_for_each(|name| region(name))?;
+        let nodes: Nodes = regions.into_iter().map(|it| (it, ids.clone())).collect();
+        let mut fault = fault.clone();
+        if let Some(At::Keys(keys)) = &mut fault.at {
+            let key_of_the_call = || "00000000-0000-0000-0000-000000000000".to_owned();
+            keys.key_id.get_or_insert_with(key_of_the_call);
+        }
+        let checked = Fault::checked(fault, &nodes, String::new(), 0);
+        checked.map(drop).map_err(|error| error.to_string())
+    }
+}
+
+fn region(name: &str) -> Result<(), String> {
+    let parsed = name.parse::<RegionName>().map(drop);
+    parsed.map_err(|_| format!("{name:?} is not a region name, such as eu-west-1"))
+}
+
+fn operation(name: &str) -> Result<(), String> {
+    let known = Operation::from_name(name).map(drop);
+    known.ok_or_else(|| format!("AWS KMS has no operation {name:?}"))
+}
+
+fn error_code(code: &str) -> Result<(), String> {
+    match code == UNAVAILABLE || ErrorCode::from_name(code).is_some() {
+        true => Ok(()),
+        false => Err(format!(
+            "{code:?} is not an error code of AWS KMS, such as ThrottlingException"
+        )),
+    }
+}

@@ -1,0 +1,123 @@
+//! The progress and the result of a hunt on the terminal.
+
+use meridian_hunt::{Event, Finding, Report, Severity, Status};
+
+use crate::console::{Console, bad, bold, dim, good};
+use crate::table::Table;
+
+const BAR_WIDTH: usize = 30;
+
+pub fn show_event(console: Console, command: &str, event: Event<'_>) {
+    match event {
+        Event::CalmRun {
+            tests,
+            requests,
+            took,
+        } => {
+            let tests = match tests {
+                0 => "as one test".to_owned(),
+                1 => "in 1 test".to_owned(),
+                more => format!("in {more} tests"),
+            };
+            let calls = format!("{requests} call{}", if requests == 1 { "" } else { "s" });
+            let seconds = took.as_secs_f64();
+            console.say(dim(&format!(
+                "without any fault, `{command}` makes {calls} {tests} and takes {seconds:.1} s"
+            )));
+        }
+        Event::Progress { done, planned } => {
+            let filled = BAR_WIDTH * done / planned.max(1);
+            let bar = "█".repeat(filled) + &"░".repeat(BAR_WIDTH - filled);
+            console.status(&format!("{bar} {done} of {planned} faults"));
+        }
+        // These are listed together at the end.
+        Event::Finding(finding) if finding.accepted || finding.is_giving_up() => {}
+        Event::Finding(finding) => show_finding(console, finding),
+        Event::Note(text) => console.say(format!("{} {text}", bold("note:"))),
+    }
+}
+
+fn show_finding(console: Console, finding: &Finding) {
+    let mark = match finding.severity {
+        Severity::Error => bad("✗"),
+        Severity::Warning => bold("warning:"),
+    };
+    console.say("");
+    console.say(format!(
+        "{mark} {} {}",
+        finding.title(),
+        dim(&format!("[{}]", finding.id))
+    ));
+    for (label, text) in finding.details() {
+        match label {
+            // Scripts take this line as it is.
+            "again" => console.say(dim(&format!("    {text}"))),
+            _ => console.say(format!(
+                "    {} {text}",
+                dim(&format!("{:7}", format!("{label}:")))
+            )),
+        }
+    }
+}
+
+/// Shows what was learned after each finding appeared, the table of kinds, and the last line.
+pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
+    let new = || report.findings.iter().filter(|it| !it.accepted);
+    for finding in new().filter(|it| !it.is_giving_up() && !it.also.is_empty()) {
+        console.say("");
+        console.say(format!(
+            "{} is also the cause of the failures at:",
+            finding.id
+        ));
+        finding
+            .also
+            .iter()
+            .for_each(|it| console.say(format!("    {it}")));
+    }
+    let mut giving_up = new().filter(|it| it.is_giving_up()).peekable();
+    if let Some(first) = giving_up.peek() {
+        console.say("");
+        console.say(format!(
+            "{} these calls give up when a fault outlasts the SDK's retries and no other region can serve them:",
+            bold("warning:")
+        ));
+        let link = first.link.clone();
+        giving_up.for_each(|it| {
+            console.say(format!(
+                "    {} {}",
+                it.call(),
+                dim(&format!("[{}]", it.id))
+            ))
+        });
+        console.say(dim(&format!("    That is often correct. See {link}")));
+    }
+    if !fixed.is_empty() {
+        console.say(format!(
+            "\n{} in the baseline and not found again: {}",
+            bold("note:"),
+            fixed.join(", ")
+        ));
+    }
+    let mut table = Table::new(["FAULTS", "TRIED", "ERRORS", "WARNINGS"]);
+    for it in report.kinds().iter().filter(|it| it.planned > 0) {
+        let tried = format!("{} of {}", it.tried, it.planned);
+        table.row([
+            it.kind.name().to_owned(),
+            tried,
+            it.errors.to_string(),
+            it.warnings.to_string(),
+        ]);
+    }
+    console.say("");
+    if report.status() != Status::NothingToTry {
+        console.table(&table);
+        console.say("");
+    }
+    let (verdict, extent) = report.summary();
+    let verdict = match report.status() {
+        Status::Survived => good(&verdict),
+        Status::Failed if report.fails_on(Severity::Error) => bad(&verdict),
+        _ => bold(&verdict),
+    };
+    console.say(format!("{verdict}: {extent}"));
+}

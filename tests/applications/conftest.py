@@ -2,3 +2,6 @@
 use them."""
 
 import surroundings  # noqa: F401
+
+# The projects that the hunts run on have test files of their own.
+collect_ignore = ["suites"]

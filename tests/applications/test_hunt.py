@@ -12,35 +12,33 @@ import pytest
 
 from calls import eventually
 from cluster import binary
-from programs import node_modules
 from test_replays import keys_of
 
 SAMPLES = Path(__file__).with_name("samples")
 
 # The sentence that tells of the mistake.
 MISTAKES = {
-    "waits_too_briefly": "fails if the new replica in eu-west-1 is Creating for 5s",
-    "reverts_an_alias": "fails if the effect of the first UpdateAlias in us-east-1 is seen",
+    "waits_too_briefly": "fails if the new replica in eu-west-1 is Creating for 3s",
+    "reverts_an_alias": "fails if the effect of UpdateAlias in us-east-1 is not visible",
     "caches_a_data_key": "fails if the key rotates just before",
-    "creates_a_key_twice": "fails if the first CreateKey in us-east-1 succeeds, and its answer is lost",
-    "reads_what_it_wrote": "fails if the effect of the first CreateAlias in us-east-1 is seen",
+    "creates_a_key_twice": "leaves a key behind if CreateKey in us-east-1 succeeds, and its answer is lost",
+    "reads_what_it_wrote": "fails if the effect of CreateAlias in us-east-1 is not visible",
     "names_a_key_by_alias": "fails if us-east-1 is down from",
     "asks_one_region": "fails if us-east-1 is down from",
-    "deletes_old_material": "without any trouble, ciphertexts open only in us-east-1",
+    "deletes_old_material": "without any fault, ciphertexts open only in us-east-1",
 }
 
-# The kind of trouble that shows the mistake. The quick run tries only that one. The examples in
-# the documentation hunt with slow-regions and late-reads.
-TROUBLES = {
-    "creates_a_key_twice": "lost-answers",
-    "asks_one_region": "regions-down",
-}
-
-# This sample must survive a delay of 1 s with its timeout of 2 s.
+# This sample must give up after 2 s, while its replica takes 3 s.
 FULL_HUNTS = [
     pytest.param(it, marks=pytest.mark.serial) if it == "waits_too_briefly" else it
     for it in MISTAKES
 ]
+
+
+@pytest.fixture(autouse=True)
+def own_directory(tmp_path, monkeypatch):
+    """A hunt writes the files of its findings into the working directory."""
+    monkeypatch.chdir(tmp_path)
 
 
 def hunt(*arguments):
@@ -63,66 +61,32 @@ def test_every_sample_application_has_its_sentence():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FULL_HUNTS)
 def test_a_mistake_is_found_and_its_line_repeats_it(name, tmp_path):
-    check_mistake(name, tmp_path)
-
-
-@pytest.mark.parametrize(
-    "name", ["asks_one_region", pytest.param("creates_a_key_twice", marks=pytest.mark.slow)]
-)
-def test_a_mistake_is_found_with_only_its_trouble(name, tmp_path):
-    check_mistake(name, tmp_path, "--only", TROUBLES[name])
-
-
-def check_mistake(name, tmp_path, *options):
-    hunted = hunt(*options, "--junit", tmp_path / "junit.xml", *application(name))
+    # A key that is left over is only a warning.
+    hunted = hunt("--fail-on", "warning", "--junit", tmp_path / "junit.xml", *application(name))
     assert hunted.returncode == 1, hunted.stderr
     assert MISTAKES[name] in hunted.stderr
     suite = ElementTree.parse(tmp_path / "junit.xml").getroot()
     failed = suite.findall("testcase/failure")
     assert len(failed) == int(suite.get("failures")) >= 1
     _, _, after = hunted.stderr.partition(MISTAKES[name])
-    if "\n    the command ended with exit code 1\n" in after:
-        again = re.search(r"^ *meridian (test .*)$", after, re.M)[1]
-        repeated = subprocess.run(f"{binary()} {again}", shell=True, capture_output=True, text=True)
-        assert repeated.returncode == 1, repeated.stderr
+    again = re.search(r"^ *meridian (test .*)$", after, re.M)[1]
+    repeated = subprocess.run(f"{binary()} {again}", shell=True, capture_output=True, text=True)
+    breaks_a_limit = name in ("creates_a_key_twice", "deletes_old_material")
+    assert repeated.returncode == (4 if breaks_a_limit else 1), repeated.stderr
 
 
-@pytest.mark.parametrize(
-    "name",
-    # One sample keeps its full hunt in the quick run.
-    [it if it == "asks_one_region" else pytest.param(it, marks=pytest.mark.slow) for it in MISTAKES],
-)
-def test_nothing_is_found_in_a_repaired_application(name):
+@pytest.mark.slow
+@pytest.mark.parametrize("name", MISTAKES)
+def test_no_error_is_found_in_a_repaired_application(name):
     hunted = hunt(*application(name, "repaired"))
     assert hunted.returncode == 0, hunted.stderr
     assert "not tried" not in hunted.stderr
 
 
-IN_JAVASCRIPT = """
-const { test } = require('node:test')
-const { KMSClient, CreateAliasCommand, CreateKeyCommand, EncryptCommand } = require('@aws-sdk/client-kms')
-test('an order is encrypted', async () => {
-  const kms = new KMSClient({})
-  const { KeyMetadata } = await kms.send(new CreateKeyCommand({}))
-  await kms.send(new CreateAliasCommand({ AliasName: 'alias/orders', TargetKeyId: KeyMetadata.KeyId }))
-  await kms.send(new EncryptCommand({ KeyId: 'alias/orders', Plaintext: Buffer.from('1') }))
-})
-"""
-
-
-def test_the_tests_that_fail_are_named(tmp_path, monkeypatch):
-    (tmp_path / "orders.test.js").write_text(IN_JAVASCRIPT)
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("NODE_PATH", str(node_modules()))
-    hunted = hunt("--only", "late-reads", "--", "node", "--test")
-    assert hunted.returncode == 1, hunted.stderr
-    assert "orders.test.js::an order is encrypted" in hunted.stderr
-
-
 def test_a_command_that_fails_by_itself_is_no_finding():
     hunted = hunt("--", "sh", "-c", "echo what it says; exit 3")
     assert hunted.returncode == 2, hunted.stderr
-    assert "exit code 3 without any trouble" in hunted.stderr
+    assert "exit code 3 without any fault" in hunted.stderr
     assert "what it says" in hunted.stderr
 
 

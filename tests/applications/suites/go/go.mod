@@ -1,0 +1,3 @@
+module meridian.invalid/orders
+
+go 1.22

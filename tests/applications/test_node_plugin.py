@@ -1,0 +1,394 @@
+"""The Node.js plugin of `meridian hunt`, with node:test, jest and vitest on suites/node."""
+
+import fcntl
+import json
+import re
+import shutil
+import subprocess
+from collections import defaultdict
+from pathlib import Path
+
+import pytest
+
+import hunting
+import install
+from cluster import US, Cluster, started
+from programs import environment, node_modules, program
+
+PLUGIN = install.ROOT / "crates/meridian-harness/plugins/node"
+SUITE = Path(__file__).parent / "suites/node"
+TIMEOUT_S = 600
+
+# The default of five seconds is too short on a busy machine.
+LONG_TIMEOUTS = {
+    "jest": ("--testTimeout=120000",),
+    "vitest": ("--testTimeout=120000", "--hookTimeout=120000"),
+}
+# The arguments of node that run all test files in a folder.
+JEST = ("node_modules/jest/bin/jest.js", *LONG_TIMEOUTS["jest"])
+VITEST = ("node_modules/vitest/vitest.mjs", "run", *LONG_TIMEOUTS["vitest"])
+COMMANDS = {
+    "node-cjs": ("--test",),
+    "node-esm": ("--test",),
+    "jest-workers": (*JEST, "--maxWorkers=2", "--no-cache"),
+    "jest-in-band": (*JEST, "--runInBand"),
+    "vitest-forks": (*VITEST, "--pool=forks"),
+    "vitest-threads": (*VITEST, "--pool=threads"),
+}
+
+REQUIRES = """const app = require("./app.cjs"), assert = require("node:assert"),
+    childProcess = require("node:child_process");"""
+IMPORTS = """import app from "./app.cjs"; import assert from "node:assert";
+    import childProcess from "node:child_process";"""
+NODE_TEST = """const { after: afterAll, afterEach, before: beforeAll, beforeEach, describe } = test;
+    const testWithTimeout = (name, timeout, body) => test(name, { timeout }, body);
+    const concurrently = (name, tests) => describe(name, { concurrency: true }, () => {
+        for (const it of Object.entries(tests)) test(...it); });"""
+JEST_OR_VITEST = """const testWithTimeout = (name, timeout, body) => test(name, body, timeout);
+    const concurrently = (name, tests) => describe(name, () => {
+        for (const it of Object.entries(tests)) test.concurrent(...it); });"""
+FROM_VITEST = 'import { afterAll, afterEach, beforeAll, beforeEach, describe, test } from "vitest";'
+# The suffix of a test file, and what plugin-cases/outcomes.js needs in front of it.
+HEADERS = {
+    "node-cjs": ("cjs", f'const test = require("node:test"); {REQUIRES} {NODE_TEST}'),
+    "node-esm": ("mjs", f'import test from "node:test"; {IMPORTS} {NODE_TEST}'),
+    "jest": ("js", f"{REQUIRES} {JEST_OR_VITEST}"),
+    "vitest": ("mjs", f"{FROM_VITEST} {IMPORTS} {JEST_OR_VITEST}"),
+}
+
+
+class Run:
+    """The output and the events of one command."""
+
+    def __init__(self, finished, events):
+        self.code = finished.returncode
+        self.stdout = finished.stdout
+        self.output = finished.stdout + finished.stderr
+        self.events = events
+        self.calls = [it for it in events if it["event"] == "call"]
+        self.ends = {it["test"]: it for it in events if it["event"] == "end"}
+
+    def steps(self):
+        """For each test: its hooks by name, its body, its calls and its outcome, in order."""
+        steps = defaultdict(list)
+        for event in self.events:
+            if event["event"] != "enter":
+                steps[event.get("test")].append(event.get("outcome", "call"))
+            elif "fixture" in event or event["phase"] == "body":
+                shared = "shared" if event.get("shared") else None
+                words = (shared, event["phase"], event.get("fixture"))
+                steps[event["test"]].append(" ".join(filter(None, words)))
+        return steps
+
+    def stacks(self, test):
+        return [it["stack"] for it in self.calls if it.get("test") == test]
+
+
+class Project:
+    """Files of the suite in a temporary folder, with the plugin outside it."""
+
+    def __init__(self, directory, cluster, modules, *names):
+        self.cluster = cluster
+        self.root = directory.resolve() / "the project"
+        self.plugin = shutil.copytree(PLUGIN, directory / "plugin")
+        for name in ("package.json", "app.cjs", *names):
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(SUITE / name, self.root / name)
+        (self.root / "node_modules").symlink_to(modules)
+
+    def write(self, runner, stem, body):
+        suffix, header = HEADERS.get(runner) or HEADERS[runner.split("-")[0]]
+        (self.root / f"{stem}.test.{suffix}").write_text(f"{header}\n{body}")
+        return f"{stem}.test.{suffix}"
+
+    def run(self, *arguments, command="node", selection=None, **variables):
+        events = self.root.with_name("events")
+        events.write_text("")
+        if selection is not None:
+            listed = self.root.with_name("selection")
+            listed.write_text("".join(f"{it}\n" for it in selection))
+            variables["MERIDIAN_TEST_SELECTION"] = str(listed)
+        finished = subprocess.run(
+            [program(command), *arguments],
+            cwd=self.root,
+            env=environment(
+                self.cluster,
+                NODE_OPTIONS=f'--require "{self.plugin / "preload.cjs"}"',
+                MERIDIAN_TEST_EVENTS=str(events),
+                MERIDIAN_TEST_ROOT=str(self.root),
+                NO_COLOR="1",
+                npm_config_update_notifier="false",
+                **variables,
+            ),
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_S,
+        )
+        return Run(finished, [json.loads(it) for it in events.read_text().splitlines()])
+
+    def frame(self, name, text, function="<anonymous>", in_test=False):
+        """The stack frame of the only line of a file that has this text."""
+        lines = (self.root / name).read_text().splitlines()
+        [line] = [number for number, it in enumerate(lines, 1) if text in it]
+        file = str(self.root / name)
+        return {"file": file, "line": line, "function": function, "in_test": in_test}
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with started(Cluster(tmp_path_factory.mktemp("cluster"), (US,), nodes_per_region=1)) as cluster:
+        yield cluster
+
+
+def modules_for(runner):
+    if runner.startswith("node"):
+        return node_modules()
+    install.TARGET.mkdir(exist_ok=True)
+    # Several pytest workers may get here at once.
+    with (install.TARGET / "node-suites.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return install.node_packages(SUITE, "node-suites")
+
+
+def hook_names(runner):
+    return ("before", "after") if runner.startswith("node") else ("beforeAll", "afterAll")
+
+
+@pytest.mark.parametrize(
+    "file",
+    [
+        "node-test/app.test.mjs",
+        pytest.param("jest/app.test.js", marks=pytest.mark.slow),
+        pytest.param("vitest/app.test.mjs", marks=pytest.mark.slow),
+    ],
+)
+def test_a_late_alias_is_traced_to_its_test_and_line(tmp_path, cluster, file):
+    runner = Path(file).parent.name
+    project = Project(tmp_path, cluster, modules_for(runner), file)
+    with cluster.fault(region=US, stale={"by_ms": TIMEOUT_S * 1000, "part": "ALIAS"}):
+        if runner == "node-test":
+            run = project.run("--test", file)
+        else:
+            run = project.run("run", runner, "--", *LONG_TIMEOUTS[runner], command="npm")
+
+    assert run.code == 1, run.output
+    before, after = hook_names(runner)
+    tenant = f"{file}::secrets > adds a tenant"
+    assert run.steps() == {
+        file: [f"shared setup {before}", "call", "passed"]
+        + [f"shared teardown {after}", "call", "passed"],
+        f"{file}::describes the key": ["body", "call", "passed"],
+        f"{file}::secrets > decrypts": ["setup beforeEach", "call", "body", "call", "passed"],
+        tenant: ["setup beforeEach", "call", "body", "call", "call", "failed"],
+    }, run.output
+    assert len({it["invocation"] for it in run.calls}) == len(run.calls)
+
+    assert run.stacks(tenant)[-1] == [
+        project.frame("app.cjs", "EncryptCommand", "encrypt"),
+        project.frame("app.cjs", "await encrypt(", "addTenant"),
+        project.frame(file, "app.addTenant", in_test=True),
+    ]
+    # Neither of these two awaits its call.
+    assert run.stacks(file)[-1] == [
+        project.frame("app.cjs", "ScheduleKeyDeletionCommand", "deleteKey"),
+        project.frame(file, "app.deleteKey", in_test=True),
+    ]
+    [[innermost, _]] = run.stacks(f"{file}::describes the key")
+    assert innermost == project.frame("app.cjs", "DescribeKeyCommand", "describeKey")
+
+    end = run.ends[tenant]
+    assert (end["phase"], end["timed_out"]) == ("body", False)
+    assert end["message"] == "Error: cannot store the tenant's secret"
+    outer, cause = end["details"].splitlines()
+    assert outer == end["message"]
+    assert cause.startswith("Caused by NotFoundException: ")
+    assert "(request ID " in cause
+
+
+def project_with_outcomes(tmp_path, cluster, runner):
+    """A project with outcomes.js and a second test file, which leaves a trace when it loads."""
+    project = Project(tmp_path, cluster, modules_for(runner), "plugin-cases/script.mjs")
+    file = project.write(runner, "outcomes", (SUITE / "plugin-cases/outcomes.js").read_text())
+    other = 'childProcess.execFileSync("touch", ["loaded"]); test("other", () => {});'
+    return project, file, project.write(runner, "other", other)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", COMMANDS)
+def test_outcomes_phases_and_calls(tmp_path, cluster, runner):
+    project, file, other = project_with_outcomes(tmp_path, cluster, runner)
+    run = project.run(*COMMANDS[runner])
+
+    assert run.code == 1, run.output
+    before, after = hook_names(runner)
+    steps = run.steps()
+    assert steps.pop(f"{other}::other") == ["body", "passed"], run.output
+    assert {test.removeprefix(f"{file}::"): it for test, it in steps.items()} == {
+        "twice": ["body", "passed"],
+        "twice #2": ["body", "passed"],
+        "two lines": ["body", "passed"],
+        "skipped": ["skipped"],
+        "calls a helper": ["body", "call", "passed"],
+        "starts a child": ["body", "call", "passed"],
+        "asserts": ["body", "failed"],
+        "has many errors": ["body", "call", "failed"],
+        "hangs": ["body", "failed"],
+        "bad beforeEach > test": ["setup beforeEach", "call", "teardown afterEach", "failed"],
+        "bad afterEach > test": ["body", "teardown afterEach", "call", "failed"],
+        "bad beforeAll": [f"shared setup {before}", "call", "failed"],
+        "bad beforeAll > test": ["skipped"],
+        "outer": [f"shared setup {before}", "passed", f"shared teardown {after}", "passed"],
+        "outer > inner > test": ["body", "passed"],
+        "concurrent > first": ["body", "call", "call", "passed"],
+        "concurrent > second": ["body", "call", "call", "passed"],
+    }, run.output
+
+    ends = {test.removeprefix(f"{file}::"): it for test, it in run.ends.items()}
+    for test, phase in [
+        ("bad beforeEach > test", "setup"),
+        ("bad afterEach > test", "teardown"),
+        ("bad beforeAll", "setup"),
+    ]:
+        assert ends[test]["phase"] == phase
+        assert ends[test]["message"].startswith("NotFoundException: ")
+    assert [test for test, it in ends.items() if it.get("timed_out")] == ["hangs"]
+    assert "left" in ends["asserts"]["message"]
+    assert "\n" not in ends["asserts"]["message"]
+    details = ends["has many errors"]["details"]
+    assert len(details) <= 8000
+    # A shortened text must not end in half a surrogate pair.
+    outer, red, cause = details.encode().decode().splitlines()
+    assert outer.startswith("AggregateError: 😀")
+    assert red == "Caused by Error: red"
+    assert "NotFoundException" in cause
+    assert "(request ID " in cause
+
+    create_key = project.frame("app.cjs", "CreateKeyCommand", "createKey")
+    assert run.stacks(f"{file}::calls a helper") == [
+        [
+            create_key,
+            project.frame(file, "// in the helper", "helper"),
+            project.frame(file, "// in the test", in_test=True),
+        ]
+    ]
+    script = project.frame("plugin-cases/script.mjs", "client.send")
+    assert run.stacks(f"{file}::starts a child") == [[script]]
+    for name in ("first", "second"):
+        [[_, frame], child] = run.stacks(f"{file}::concurrent > {name}")
+        assert frame["line"] == project.frame(file, f"// in the {name}")["line"]
+        assert child == [script]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", COMMANDS)
+def test_only_the_selection_runs(tmp_path, cluster, runner):
+    project, file, other = project_with_outcomes(tmp_path, cluster, runner)
+    trace = project.root / "loaded"
+
+    run = project.run(*COMMANDS[runner], selection=[f"{file}::twice #2", f"{file}::outer > inner"])
+    assert run.code == 0, run.output
+    expected = ["twice #2", "outer", "outer > inner > test"]
+    assert list(run.steps()) == [f"{file}::{it}" for it in expected]
+    assert not trace.exists()
+    if runner.startswith("vitest"):
+        # No worker was started for the other file.
+        assert re.search(r"Test Files +1 passed \(1\)", run.output), run.output
+
+    # In a command with several runners, the selection may belong to another one.
+    run = project.run(*COMMANDS[runner], selection=["elsewhere.test.js::test"])
+    assert (run.code, run.events) == (0, []), run.output
+    assert not trace.exists()
+
+    run = project.run(*COMMANDS[runner], selection=[other])
+    assert run.code == 0, run.output
+    assert run.steps() == {f"{other}::other": ["body", "passed"]}
+    assert trace.exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", ["node-esm", "jest-in-band", "vitest-forks"])
+def test_a_runner_inside_a_test_reports_only_calls(tmp_path, cluster, runner):
+    project = Project(tmp_path, cluster, modules_for(runner))
+    project.write(runner, "inner", 'test("inner", () => app.createKey());')
+    run = project.run(*COMMANDS[runner], selection=["outer"], MERIDIAN_TEST_ID="outer")
+    assert run.code == 0, run.output
+    assert run.steps() == {"outer": ["call"]}
+
+
+@pytest.mark.slow
+def test_subtests_belong_to_their_top_level_test(tmp_path, cluster):
+    project = Project(tmp_path, cluster, node_modules())
+    body = """
+        test("parent", async (t) => {
+            t.after(() => app.createKey());
+            await t.test("child", () => app.describeKey("alias/missing"));
+        });
+        test("callback", (t, done) => void app.createKey().then(() => done()));
+    """
+    file = project.write("node-cjs", "nested", body)
+    run = project.run(file)
+    assert run.steps() == {
+        f"{file}::parent": ["body", "call", "teardown after", "call", "failed"],
+        f"{file}::callback": ["body", "call", "passed"],
+    }, run.output
+    end = run.ends[f"{file}::parent"]
+    assert (end["phase"], end["message"].split(":")[0]) == ("body", "NotFoundException")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", ["jest", "vitest"])
+def test_lines_of_typescript_are_those_of_the_source(tmp_path, cluster, runner):
+    source, file = "plugin-cases/typed.ts", "plugin-cases/typed.test.ts"
+    project = Project(tmp_path, cluster, modules_for(runner), source, file)
+    options = {"target": "es2022", "module": "commonjs", "isolatedModules": True}
+    (project.root / "tsconfig.json").write_text(json.dumps({"compilerOptions": options}))
+    command = (*JEST, "--preset=ts-jest") if runner == "jest" else (*VITEST, "--globals")
+    run = project.run(*command)
+    assert run.code == 0, run.output
+    assert run.stacks(f"{file}::is typed") == [
+        [
+            project.frame(source, ".send(", "random"),
+            project.frame(file, "await random", in_test=True),
+        ]
+    ]
+
+
+@pytest.mark.slow
+def test_a_script_reports_a_call_once_and_keeps_its_backoff(tmp_path, cluster):
+    script = "plugin-cases/script.mjs"
+    project = Project(tmp_path, cluster, node_modules(), script)
+    with cluster.fault(calls={"region": US}, refuse={"code": "ThrottlingException"}, first=3):
+        run = project.run(script)
+    assert run.code == 0, run.output
+    metadata = json.loads(run.stdout)
+    assert metadata["attempts"] == 4
+    assert metadata["totalRetryDelay"] > 0
+    [call] = run.events
+    assert "test" not in call
+    assert call["stack"] == [project.frame(script, "client.send")]
+
+
+@pytest.mark.slow
+def test_a_script_skips_its_backoff_after_a_test_fault(tmp_path):
+    project = hunting.Project.copy("node", tmp_path)
+    (project.directory / "node_modules").symlink_to(node_modules())
+    refuse = {"refuse": {"code": "ThrottlingException", "attempts": 3}}
+    fault = {"region": US, "operation": "GenerateRandom", "effect": refuse}
+    scenario = {"version": 3, "name": "throttled", "test_faults": [fault]}
+    (project.directory / "throttled.json").write_text(json.dumps(scenario))
+    line = "meridian test --scenario throttled.json -- node plugin-cases/script.mjs"
+    metadata = json.loads(project.repeat({"again": line}, code=0).stdout)
+    assert (metadata["attempts"], metadata["totalRetryDelay"]) == (4, 0)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", ["node-test", "jest", "vitest"])
+def test_a_hunt_names_the_test_and_the_line(tmp_path, runner):
+    project = hunting.Project.copy("node", tmp_path)
+    (project.directory / "node_modules").symlink_to(modules_for(runner))
+    hunt = project.hunt("--only", "late-reads", "--", program("npm"), "run", runner, code=1)
+    [finding] = hunt["findings"]
+    assert finding["test"].startswith(f"{runner}/app.test.")
+    assert (finding["location"]["file"], finding["location"]["line"]) == ("app.cjs", 21)
+    project.repeat(finding)

@@ -86,7 +86,10 @@ FAILING = (
 # The quick run replaces the slow commands of these pages. --all also runs them as written.
 FASTER = {
     "README.md": {"meridian hunt --": "meridian hunt --only slow-regions --"},
-    "docs/guide/hunt.md": {"meridian hunt --": "meridian hunt --only late-reads --"},
+    "docs/guide/hunt.md": {
+        "meridian hunt -- ": "meridian hunt --only late-reads -- ",
+        "meridian hunt --baseline": "meridian hunt --only rotations --baseline",
+    },
     "docs/guide/simulate.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }
 

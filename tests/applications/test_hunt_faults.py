@@ -200,3 +200,22 @@ def test_a_command_that_fails_the_second_time_is_no_finding(tmp_path):
     hunt = project.hunt("--seed-file", "seed.yaml", "--", sys.executable, "app.py", code=2)
     assert "state outside KMS" in hunt["printed"] and "--before-each" in hunt["printed"]
     assert "fails if" not in hunt["printed"]
+
+
+def test_a_retry_loop_without_an_end_is_stopped_and_reported(tmp_path):
+    source = """
+while True:
+    try:
+        us.create_alias(AliasName="alias/a", TargetKeyId=GENERATED)
+        break
+    except ClientError:
+        time.sleep(0.2)
+"""
+    project = Project.of_files(tmp_path, {"app.py": PRELUDE + source, "seed.yaml": SEED})
+    command = ("--seed-file", "seed.yaml", "--", sys.executable, "app.py")
+    [finding] = project.hunt("--only", "lost-answers", *command, code=1)["findings"]
+    assert finding["failure"] == "the command took longer than its time limit"
+    assert finding["request"] == "CreateAlias in us-east-1 got AlreadyExistsException"
+    # A run that the end of the budget stops proves nothing.
+    stopped = project.hunt("--only", "lost-answers", "--budget", "15s", *command, code=0)
+    assert (stopped["findings"], stopped["status"]) == ([], "incomplete")

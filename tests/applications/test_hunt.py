@@ -28,6 +28,9 @@ MISTAKES = {
     "deletes_old_material": "without any fault, ciphertexts open only in us-east-1",
 }
 
+# A key that is left over is a warning. Other kinds would add warnings that fail the hunt by themselves.
+LEFT_OVER_KEYS = ("--only", "lost-answers", "--fail-on", "warning")
+
 # This sample must give up after 2 s, while its replica takes 3 s.
 FULL_HUNTS = [
     pytest.param(it, marks=pytest.mark.serial) if it == "waits_too_briefly" else it
@@ -61,8 +64,8 @@ def test_every_sample_application_has_its_sentence():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FULL_HUNTS)
 def test_a_mistake_is_found_and_its_line_repeats_it(name, tmp_path):
-    # A key that is left over is only a warning.
-    hunted = hunt("--fail-on", "warning", "--junit", tmp_path / "junit.xml", *application(name))
+    options = LEFT_OVER_KEYS if name == "creates_a_key_twice" else ()
+    hunted = hunt(*options, "--junit", tmp_path / "junit.xml", *application(name))
     assert hunted.returncode == 1, hunted.stderr
     assert MISTAKES[name] in hunted.stderr
     suite = ElementTree.parse(tmp_path / "junit.xml").getroot()
@@ -81,6 +84,13 @@ def test_no_error_is_found_in_a_repaired_application(name):
     hunted = hunt(*application(name, "repaired"))
     assert hunted.returncode == 0, hunted.stderr
     assert "not tried" not in hunted.stderr
+
+
+@pytest.mark.slow
+def test_no_key_is_left_over_by_a_repaired_application():
+    hunted = hunt(*LEFT_OVER_KEYS, *application("creates_a_key_twice", "repaired"))
+    assert hunted.returncode == 0, hunted.stderr
+    assert "survives" in hunted.stderr
 
 
 def test_a_command_that_fails_by_itself_is_no_finding():

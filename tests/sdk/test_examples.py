@@ -88,7 +88,7 @@ FASTER = {
     "README.md": {"meridian hunt --": "meridian hunt --only slow-regions --"},
     "docs/guide/hunt.md": {
         "meridian hunt -- ": "meridian hunt --only late-reads -- ",
-        "meridian hunt --baseline": "meridian hunt --only rotations --baseline",
+        "meridian hunt --baseline": "meridian hunt --only late-reads --baseline",
     },
     "docs/guide/simulate.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }

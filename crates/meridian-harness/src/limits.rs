@@ -1,6 +1,6 @@
 //! Whether an application has kept within its limits.
 
-use meridian_report::{Application, Case, OperationSummary};
+use meridian_report::{Application, AtRisk, Case, OperationSummary};
 use meridian_scenario::{Limit, LimitKind};
 
 /// A case for each limit.
@@ -12,6 +12,15 @@ pub fn cases(limits: &[Limit], application: &Application) -> Vec<Case> {
     limits.iter().map(case).collect()
 }
 
+/// Ciphertexts that the replicas of their key cannot decrypt, and that in words.
+pub fn missing_material(application: &Application) -> Option<(&AtRisk, String)> {
+    let risk = application.at_risk.iter().find(|it| it.replicated > 0)?;
+    let (region, count) = (&risk.region, risk.replicated);
+    let words =
+        format!("ciphertexts open only in {region}, though other regions have their key ({count})");
+    Some((risk, words))
+}
+
 /// Why the limit is not met: nothing was measured, or the first operation in a region that breaks it.
 fn failure(limit: &Limit, application: &Application) -> Option<String> {
     match limit.what {
@@ -19,13 +28,7 @@ fn failure(limit: &Limit, application: &Application) -> Option<String> {
             let left = application.keys_left;
             return (left > most).then(|| format!("{left} keys are left"));
         }
-        LimitKind::ReplicasCanDecrypt => {
-            let risk = application.at_risk.iter().find(|it| it.replicated > 0)?;
-            let (region, count) = (&risk.region, risk.replicated);
-            return Some(format!(
-                "ciphertexts open only in {region}, though other regions have their key ({count})"
-            ));
-        }
+        LimitKind::ReplicasCanDecrypt => return missing_material(application).map(|it| it.1),
         LimitKind::Answered(_) | LimitKind::RecoversWithin(_) => {}
     }
     let wanted = limit.operation.map(|it| it.name());

@@ -224,6 +224,15 @@ impl Plan {
 }
 
 impl Candidate {
+    /// Leaves the fault to the other tests that reach the site. Returns false if there is none.
+    pub fn avoid(&mut self, test: &TestId) -> bool {
+        let has_other_test = self.placements.iter().any(|it| it.test() != test);
+        if has_other_test {
+            self.placements.retain(|it| it.test() != test);
+        }
+        has_other_test
+    }
+
     /// Whether a failure can only be a warning.
     pub fn is_in_fixture(&self) -> bool {
         !self.rank[0]

@@ -10,6 +10,9 @@ use crate::verdict::{Evidence, Problem, Verdict};
 /// How many more tests get a lasting refusal whose error the application swallowed.
 const SWALLOWED_RETRIES: usize = 5;
 
+/// How many more tests get a fault whose call did not come.
+const OTHER_TESTS_AFTER_MISS: usize = 2;
+
 const NOT_REACHED: &str = "the test did not make the call again";
 const TEST_TIMEOUT: &str = "the test's own timeout is shorter than the fault";
 
@@ -55,18 +58,13 @@ impl Search<'_> {
     /// a few other tests get the fault too. Returns whether one will.
     fn retry_elsewhere(&self, trial: &Trial, evidence: &Evidence<'_>) -> bool {
         let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
-        let has_other_test = candidate
-            .placements
-            .iter()
-            .any(|it| it.test() != trial.test());
         let retries = candidate.kind == Kind::LastingRefusals
-            && has_other_test
             && candidate.swallowed < SWALLOWED_RETRIES
-            && evidence.swallows_error();
+            && evidence.swallows_error()
+            && candidate.avoid(trial.test());
         if retries {
             candidate.swallowed += 1;
             candidate.state = State::Waiting;
-            candidate.placements.retain(|it| it.test() != trial.test());
         }
         retries
     }
@@ -98,13 +96,10 @@ impl Search<'_> {
             let candidate = &mut progress.plan.candidates[member.candidate];
             candidate.misses += 1;
             candidate.state = State::Waiting;
-            let has_other_test = candidate
-                .placements
-                .iter()
-                .any(|it| it.test() != trial.test());
-            if has_other_test && candidate.misses <= 2 {
-                candidate.placements.retain(|it| it.test() != trial.test());
-            } else if !candidate.kind.follows().is_empty() {
+            if candidate.misses <= OTHER_TESTS_AFTER_MISS && candidate.avoid(trial.test()) {
+                continue;
+            }
+            if !candidate.kind.follows().is_empty() {
                 candidate.state = State::Dropped;
             } else if was_alone && trial.0.len() == 1 {
                 candidate.state = State::NotTried(NOT_REACHED);

@@ -1,6 +1,7 @@
 //! Harm that no test asserts: keys that are left over, and material that replicas lack.
 
 use meridian_chaos::Effect;
+use meridian_harness::limits;
 use meridian_harness::trace::{AttemptEnd, Trace, TracedRequest};
 use meridian_kms::Operation;
 use meridian_scenario::{TestEffect, TestFault};
@@ -77,11 +78,7 @@ fn calls_of(trace: &Trace, operation: Operation) -> impl Iterator<Item = &Traced
 /// Ciphertexts that the replicas of their key cannot decrypt at the end of a run: in words, and the
 /// last request that imported or deleted material of such a key.
 pub fn missing_material(run: &Run) -> Option<(String, &TracedRequest)> {
-    let risk = run
-        .application
-        .at_risk
-        .iter()
-        .find(|it| it.replicated > 0)?;
+    let (risk, words) = limits::missing_material(&run.application)?;
     let has_replicas = |it: &&TracedRequest| {
         it.key_facts
             .as_ref()
@@ -99,8 +96,5 @@ pub fn missing_material(run: &Run) -> Option<(String, &TracedRequest)> {
         )
     };
     let request = on_key.max_by_key(|it| (has_replicas(it), changes_material(it)))?;
-    let (region, count) = (&risk.region, risk.replicated);
-    let words =
-        format!("ciphertexts open only in {region}, though other regions have their key ({count})");
     Some((words, request))
 }

@@ -11,7 +11,6 @@ use meridian_scenario::action::Heal;
 use meridian_scenario::outcome::{Driver, Fired};
 use meridian_scenario::{ScenarioResult, StepRecord};
 use tokio::sync::{Mutex, mpsc};
-use tokio::task::JoinSet;
 
 use crate::app::isolate::inject_plugin;
 use crate::app::{AppEnv, env_var, original_limits};
@@ -134,17 +133,7 @@ impl Runner<'_> {
         original_limits();
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
-        let plugins = self.plugins().await?;
-        let mut plugin_env = AppEnv::default();
-        let tracer = match &plugins {
-            None => None,
-            Some(_) => {
-                let scenario = &self.plan.scenario;
-                let files = RunnerFiles::create(directory.path(), &scenario.tests)?;
-                files.add_to(&mut plugin_env);
-                Some(Tracer::new(&scenario.test_faults, files))
-            }
-        };
+        let tracer = self.tracer(directory.path()).await?;
         let start = Clusters::start(ClusterSettings {
             options: options.clone(),
             scenario: self.plan.scenario.clone(),
@@ -161,22 +150,19 @@ impl Runner<'_> {
         let judged = async {
             let server = LeaseServer::start(clusters.clone()).await?;
             let mut env = self.app_env(&shared, &server, directory.path())?;
-            env.set.extend(plugin_env.set);
-            env.unset.extend(plugin_env.unset);
-            let mut polling = JoinSet::new();
-            if let (Some(plugins), Some(tracer)) = (&plugins, &tracer) {
-                plugins.add_to(&mut env);
-                polling.spawn(tracer.clone().poll(self.plan.app.stall_limit));
+            if let Some(tracer) = &tracer {
+                tracer.add_to(&mut env);
             }
             let stalled = async {
-                if polling.join_next().await.is_none() {
-                    std::future::pending().await
+                match &tracer {
+                    Some(tracer) => tracer.poll(self.plan.app.stall_limit).await,
+                    None => std::future::pending().await,
                 }
             };
             let timeline = self
                 .run_timeline(env, Some(&clusters), held, stalled)
                 .await?;
-            drop((server, polling));
+            drop(server);
             let trace = tracer.as_ref().map(|it| it.finish()).unwrap_or_default();
             let requests = self.control.interrupt.count().min(1);
             let judge = self.judge(&clusters, timeline, directory, trace);
@@ -189,14 +175,16 @@ impl Runner<'_> {
         judged
     }
 
-    /// The plugins, if the run records a trace.
-    async fn plugins(&self) -> anyhow::Result<Option<Arc<Plugins>>> {
-        Ok(
-            match (&self.plan.app.plugins, self.plan.scenario.names_tests()) {
-                (None, true) => Some(Arc::new(Plugins::install(&self.plan.command).await?)),
-                (given, _) => given.clone(),
-            },
-        )
+    /// Nothing unless the run records a trace.
+    async fn tracer(&self, directory: &Path) -> anyhow::Result<Option<Arc<Tracer>>> {
+        let scenario = &self.plan.scenario;
+        let plugins = match &self.plan.app.plugins {
+            Some(given) => given.clone(),
+            None if scenario.names_tests() => Arc::new(Plugins::install(&self.plan.command).await?),
+            None => return Ok(None),
+        };
+        let files = RunnerFiles::create(directory, &scenario.tests)?;
+        Ok(Some(Tracer::new(&scenario.test_faults, files, plugins)))
     }
 
     /// Gives up on `work` when there have been more than `requests` requests to stop.

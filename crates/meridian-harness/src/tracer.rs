@@ -11,9 +11,10 @@ use meridian_node::{ArrivingCall, Bystander, CallOutcome, Interception};
 use meridian_proto::v1::fault::At;
 use meridian_scenario::{TestEffect, TestFault};
 
+use crate::app::AppEnv;
 use crate::connection::call_as_key_owner;
 use crate::test_faults::{ActiveFault, Decision};
-use crate::test_runner::{RunnerFiles, TestEvent};
+use crate::test_runner::{Plugins, RunnerFiles, TestEvent};
 use crate::trace::{AttemptEnd, KeyFacts, Trace, TraceBuilder};
 
 /// How often the runners' events are read while no call arrives.
@@ -23,6 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(crate) const FAULT_ID_PREFIX: &str = "test-fault-";
 
 pub(crate) struct Tracer {
+    plugins: Arc<Plugins>,
     state: Mutex<State>,
     /// Held while faults begin and end, so that no call overtakes that.
     changing: tokio::sync::Mutex<()>,
@@ -47,7 +49,7 @@ enum Change {
 }
 
 impl Tracer {
-    pub fn new(faults: &[TestFault], files: RunnerFiles) -> Arc<Tracer> {
+    pub fn new(faults: &[TestFault], files: RunnerFiles, plugins: Arc<Plugins>) -> Arc<Tracer> {
         let mut builder = TraceBuilder::new(files.root.clone());
         builder.trace.triggers = vec![None; faults.len()];
         let state = Mutex::new(State {
@@ -63,7 +65,17 @@ impl Tracer {
             last_progress: Instant::now(),
         });
         let changing = tokio::sync::Mutex::default();
-        Arc::new(Tracer { state, changing })
+        Arc::new(Tracer {
+            plugins,
+            state,
+            changing,
+        })
+    }
+
+    /// Makes the command's test runner report to this tracer.
+    pub fn add_to(&self, env: &mut AppEnv) {
+        self.state().files.add_to(env);
+        self.plugins.add_to(env);
     }
 
     pub fn add_cluster(&self, number: usize, cluster: Bystander) {
@@ -72,7 +84,7 @@ impl Tracer {
 
     /// Ends each fault with its test or its time, also if no further call arrives. Returns only if
     /// the command makes no progress for `stall_limit`.
-    pub async fn poll(self: Arc<Self>, stall_limit: Option<Duration>) {
+    pub async fn poll(&self, stall_limit: Option<Duration>) {
         while stall_limit.is_none_or(|it| self.state().last_progress.elapsed() < it) {
             tokio::time::sleep(POLL_INTERVAL).await;
             let _changing = self.changing.lock().await;

@@ -48,7 +48,7 @@ keys:
 """
 
 # The kind, the start of the finding's sentence, and the program. The fatal line is marked.
-# A program sleeps to be correct for every other write, since one function has one stale-read finding.
+# Sleeps make a program correct for its other writes: one function has one stale-read finding.
 CASES = {
     "new key": (
         "late-reads",

@@ -12,24 +12,23 @@
 //! ends; in parts, the key is derived from the cluster's secret. Material is written by its ID.
 
 mod agreed;
-mod fault_lines;
+mod call_style;
+pub mod fault_events;
 mod fault_tracker;
 mod journal;
 mod known_ciphertexts;
-mod manner;
-mod merge;
+pub mod merge;
 mod merged_history;
 mod open_call;
 mod part;
 mod proposals;
-mod reading;
+pub mod reading;
 pub mod request_facts;
 mod resets;
-pub mod verdict;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
 
 use bytes::Bytes;
 use meridian_chaos::Fault;
@@ -41,17 +40,11 @@ use meridian_kms::Fact;
 use meridian_kms::{AccountId, Caller, CommitResult, Region, RegionName};
 use tokio::sync::watch;
 
-use crate::core::Core;
 use crate::recorder::agreed::{AgreedRegion, EntryStatus};
 use crate::recorder::journal::Journal;
-use crate::recorder::known_ciphertexts::KnownCiphertexts;
+use crate::recorder::known_ciphertexts::{KnownCiphertext, KnownCiphertexts};
 use crate::recorder::part::{Header, Note};
 use crate::recorder::proposals::Proposals;
-
-pub use fault_lines::follow as follow_faults;
-pub use known_ciphertexts::KnownCiphertext;
-pub use merge::merge_parts;
-pub use reading::read_history;
 
 /// Writes the history of a cluster that runs in this process, or the part of it
 /// that one node sees.
@@ -62,7 +55,6 @@ pub struct Recorder {
     only: Option<(RegionName, u64)>,
     fingerprints: Arc<Fingerprints>,
     state: Mutex<State>,
-    nodes: Mutex<Vec<Weak<Core>>>,
     committed: watch::Sender<()>,
 }
 
@@ -151,7 +143,6 @@ impl Recorder {
             only,
             fingerprints,
             state: Mutex::new(state),
-            nodes: Mutex::default(),
             committed: watch::Sender::new(()),
         }
     }
@@ -162,7 +153,7 @@ impl Recorder {
     }
 
     /// The regions, in the order in which the history counts them.
-    fn regions(&self) -> RwLockReadGuard<'_, Vec<RegionName>> {
+    pub fn regions(&self) -> RwLockReadGuard<'_, Vec<RegionName>> {
         self.regions.read().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -189,13 +180,6 @@ impl Recorder {
         place(&self.regions(), region)
     }
 
-    /// A node runs from now on, for the first time or again.
-    pub fn node_started(&self, core: &Arc<Core>) {
-        let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        nodes.retain(|node| node.strong_count() > 0);
-        nodes.push(Arc::downgrade(core));
-    }
-
     /// A node lost what it remembered, and is about to start again.
     pub fn node_restarts(&self, region: &RegionName, node: u64) {
         let region = self.place(region);
@@ -203,15 +187,6 @@ impl Recorder {
         self.state()
             .journal
             .write(&HistoryEvent::Restarted { region, node });
-    }
-
-    /// The running nodes of a region, the one that leads first.
-    pub fn nodes_of(&self, region: &RegionName) -> Vec<Arc<Core>> {
-        let nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        let running = nodes.iter().filter_map(Weak::upgrade);
-        let mut nodes: Vec<_> = running.filter(|core| core.region == *region).collect();
-        nodes.sort_by_key(|core| !core.is_leader());
-        nodes
     }
 
     /// A call brings these bytes to be imported.

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use meridian_crypto::{ClusterSecret, RootKey};
 use meridian_kms::{Region, RegionName};
 
-use crate::start::process::Process;
-use crate::start::region_states::States;
+use crate::secrets::cluster_secrets::ClusterSecrets;
+use crate::state::region_states::States;
 
 /// A saved cluster. It has no `Debug`, because it may hold secrets.
 pub struct Snapshot {
@@ -31,10 +31,15 @@ struct SavedRegion {
 }
 
 impl Snapshot {
-    /// These states of the regions of a process, without secrets. Other regions are empty.
-    pub(crate) fn sealed(process: &Process, states: &States) -> Snapshot {
+    /// These states, without secrets. A region without a state is empty.
+    pub(crate) fn sealed(
+        regions: Vec<RegionName>,
+        states: &States,
+        secrets: &ClusterSecrets,
+        is_enforced: bool,
+    ) -> Snapshot {
         let region = |name: RegionName| SavedRegion {
-            check_values: secrets::check_values(&process.secrets, &name),
+            check_values: secrets.vault(&name).check_values(),
             state: match states.get(&name) {
                 Some(state) => state.clone(),
                 None => Arc::new(Region::new(name)),
@@ -42,9 +47,9 @@ impl Snapshot {
             root_key: None,
         };
         Snapshot {
-            is_enforced: process.access.is_enforced(),
+            is_enforced,
             cluster_secret: None,
-            regions: process.directory.names().into_iter().map(region).collect(),
+            regions: regions.into_iter().map(region).collect(),
             key_files: None,
         }
     }

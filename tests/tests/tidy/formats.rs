@@ -97,7 +97,7 @@ const PROOFS: [(&str, &str, &str); 20] = [
     ),
     (
         "ownership",
-        "crates/meridian-node/src/start/ownership.rs",
+        "crates/meridian-node/src/disk/ownership.rs",
         "a_directory_stays_with_its_region_and_its_keys",
     ),
     (

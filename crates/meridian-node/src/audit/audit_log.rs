@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use meridian_api::{Auditor, cloud_trail, event_bridge};
+use meridian_api::{Auditor, cloud_trail, event_bridge, machine_now_ms};
 use meridian_kms::service_events;
 use meridian_kms::{Region, RegionName};
 use meridian_proto::v1::{AuditEntry, audit_entry::Entry};
@@ -19,7 +19,6 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::broadcast;
 
 use crate::audit::audit_file::AuditFile;
-use crate::clock::machine_now_ms;
 
 /// How many entries a client that watches may be behind.
 const BEHIND_MAX: usize = 4096;

@@ -1,5 +1,5 @@
 //! The audit log: its files, and the service that streams it.
 
-pub mod audit_file;
+mod audit_file;
 pub mod audit_log;
 pub mod audit_service;

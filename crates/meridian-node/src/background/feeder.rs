@@ -12,24 +12,33 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use meridian_chaos::{FactSummary, key_names};
-use meridian_crypto::OsEntropy;
+use meridian_crypto::{OsEntropy, Vault};
 use meridian_kms::{About, Acknowledgement, Change, Feeding, Region, RegionName, Standing};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::background::leadership::{until_leading, until_not_leading};
-use crate::core::Core;
-use crate::peers::links::LinkError;
+use crate::peers::links::{LinkError, Links};
+use crate::state::raft_node::RaftNode;
+
+/// What sending facts needs.
+#[derive(Clone)]
+pub struct Feeder {
+    pub node: Arc<RaftNode>,
+    pub vault: Arc<Vault>,
+    pub links: Arc<dyn Links>,
+}
 
 /// Feeds every other region, those too that are founded later. Runs until the node stops.
-pub async fn run(core: Arc<Core>) {
-    let mut regions = core.directory.follow();
-    let (mut fed, mut feeders) = (BTreeSet::from([core.region.clone()]), JoinSet::new());
+pub async fn run(feeder: Feeder) {
+    let node = &feeder.node;
+    let mut regions = node.directory.follow();
+    let (mut fed, mut feeders) = (BTreeSet::from([node.region.clone()]), JoinSet::new());
     loop {
         let all = regions.borrow_and_update().clone();
         for places in all.iter() {
             if fed.insert(places.region.clone()) {
-                feeders.spawn(feed_while_leading(core.clone(), places.region.clone()));
+                feeders.spawn(feed_while_leading(feeder.clone(), places.region.clone()));
             }
         }
         if regions.changed().await.is_err() {
@@ -39,31 +48,34 @@ pub async fn run(core: Arc<Core>) {
     }
 }
 
-async fn feed_while_leading(core: Arc<Core>, peer: RegionName) {
-    let mut status = core.status.clone();
+async fn feed_while_leading(feeder: Feeder, peer: RegionName) {
+    let node = &feeder.node;
+    let mut status = node.watch_status();
     while until_leading(&mut status).await {
-        let mut leading = core.status.clone();
+        let mut leading = node.watch_status();
         tokio::select! {
             biased;
             () = until_not_leading(&mut leading) => {}
-            () = feed(&core, &peer) => return,
+            () = feed(&feeder, &peer) => return,
         }
     }
 }
 
 /// Sends facts to the peer region while this node leads. Returns when the node stops.
-async fn feed(core: &Core, peer: &RegionName) {
-    let mut views = core.view.follow();
+async fn feed(feeder: &Feeder, peer: &RegionName) {
+    let node = &*feeder.node;
+    let mut views = node.view.follow();
     let mut pushes = FuturesUnordered::new();
     let mut commits = FuturesUnordered::new();
     let mut feeding = Feeding::default();
     let began = Instant::now();
     let now_ms = || u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-    tell_accounts(core, peer).await;
+    tell_accounts(node, peer).await;
     loop {
         let region = views.borrow_and_update().clone();
-        let withholding = core.faults.withholding();
-        while let Some((positions, push)) = next_push(core, &region, peer, &mut feeding, now_ms()) {
+        let withholding = node.faults.withholding();
+        while let Some((positions, push)) = next_push(feeder, &region, peer, &mut feeding, now_ms())
+        {
             pushes.push(async move { (positions, push.await) });
         }
         let wake_at = feeding
@@ -78,7 +90,7 @@ async fn feed(core: &Core, peer: &RegionName) {
                 }
                 feeding.pushed(&positions, result.ok(), now_ms());
             }
-            () = core.faults.until(|set, now| set.withholding(now) != withholding),
+            () = node.faults.until(|set, now| set.withholding(now) != withholding),
                 if !withholding.is_empty() => {}
             Some(positions) = commits.next(), if !commits.is_empty() => {
                 let positions: Vec<u64> = positions;
@@ -88,7 +100,7 @@ async fn feed(core: &Core, peer: &RegionName) {
                 if wake_at.is_some() =>
             {
                 if let Some(acknowledged) = feeding.acknowledgement(now_ms()) {
-                    commits.push(acknowledge(core, peer, acknowledged));
+                    commits.push(acknowledge(node, peer, acknowledged));
                 }
             }
         }
@@ -97,10 +109,10 @@ async fn feed(core: &Core, peer: &RegionName) {
 
 /// The peer may have been founded after IAM was used: whoever begins to feed it tells it of all
 /// accounts. It costs little if it knows them.
-async fn tell_accounts(core: &Core, peer: &RegionName) {
-    let is_home = *core.directory.home() == core.region;
-    if is_home && core.barrier().await && !core.view.applied().accounts().is_empty() {
-        let told = core.propose(Change::TellAccounts(peer.clone())).await;
+async fn tell_accounts(node: &RaftNode, peer: &RegionName) {
+    let is_home = *node.directory.home() == node.region;
+    if is_home && node.barrier().await && !node.view.applied().accounts().is_empty() {
+        let told = node.propose(Change::TellAccounts(peer.clone())).await;
         if let Err(error) = told {
             tracing::debug!(%peer, ?error, "cannot replicate the accounts: the next leader will retry");
         }
@@ -111,21 +123,20 @@ type Push = BoxFuture<'static, Result<Standing, LinkError>>;
 
 /// The next batch, if there is anything due that was not sent.
 fn next_push(
-    core: &Core,
+    Feeder { node, vault, links }: &Feeder,
     region: &Region,
     peer: &RegionName,
     feeding: &mut Feeding,
     now_ms: u64,
 ) -> Option<(Vec<u64>, Push)> {
     let mut withheld = |about: &About| {
-        let way = (core.region.as_str(), peer.as_str());
-        core.faults.withholds(way, &summary_of(region, about))
+        let way = (node.region.as_str(), peer.as_str());
+        node.faults.withholds(way, &summary_of(region, about))
     };
-    let withheld: Option<&mut dyn FnMut(&About) -> bool> = match core.faults.is_calm() {
+    let withheld: Option<&mut dyn FnMut(&About) -> bool> = match node.faults.is_calm() {
         true => None,
         false => Some(&mut withheld),
     };
-    let vault = &core.vault;
     let batch = feeding.next_batch(region, peer, vault, &mut OsEntropy, now_ms, withheld);
     let outgoing = match batch {
         Ok(outgoing) => outgoing?,
@@ -134,7 +145,7 @@ fn next_push(
             return None;
         }
     };
-    let push = core.links.push(peer, outgoing.standing, outgoing.facts);
+    let push = links.push(peer, outgoing.standing, outgoing.facts);
     Some((outgoing.positions, push))
 }
 
@@ -147,14 +158,18 @@ fn summary_of(region: &Region, about: &About) -> FactSummary {
 
 /// Commits what the peer has acknowledged. If that fails, the facts are sent again, which is
 /// harmless.
-async fn acknowledge(core: &Core, peer: &RegionName, acknowledged: Acknowledgement) -> Vec<u64> {
+async fn acknowledge(
+    node: &RaftNode,
+    peer: &RegionName,
+    acknowledged: Acknowledgement,
+) -> Vec<u64> {
     let positions = acknowledged.positions;
     let change = Change::FeedAcknowledged {
         peer: peer.clone(),
         positions: positions.clone(),
         standing: acknowledged.standing,
     };
-    if let Err(error) = core.propose(change).await {
+    if let Err(error) = node.propose(change).await {
         tracing::debug!(%peer, ?error, "acknowledgement not committed");
     }
     positions

@@ -4,6 +4,7 @@
 pub mod cache_eviction;
 pub mod clock_check;
 pub mod feeder;
+pub mod key_uses;
 pub mod leadership;
 pub mod stale_views;
 pub mod ticker;

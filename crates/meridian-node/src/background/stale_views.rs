@@ -2,29 +2,29 @@
 
 use std::sync::Arc;
 
+use meridian_api::machine_now_ms;
 use meridian_serving::time_limits;
 use tokio::time::Instant;
 
-use crate::clock::machine_now_ms;
-use crate::core::Core;
+use crate::state::raft_node::RaftNode;
 
 /// Runs until the node stops.
-pub async fn run(core: Arc<Core>) {
-    let mut views = core.view.follow();
-    let mut faults = core.faults.follow();
+pub async fn run(node: Arc<RaftNode>) {
+    let mut views = node.view.follow();
+    let mut faults = node.faults.follow();
     // After a start, the node first applies its old log, which may be older than the fault allows.
-    while !core.barrier().await {
-        core.pause(Instant::now() + time_limits::LEADER).await;
+    while !node.barrier().await {
+        node.pause(Instant::now() + time_limits::LEADER).await;
     }
     loop {
         let now = machine_now_ms();
-        let region = core.region.as_str();
+        let region = node.region.as_str();
         let lag_ms = faults
             .borrow_and_update()
-            .longest_lag_ms(region, core.node_id, now);
+            .longest_lag_ms(region, node.id, now);
         // Read before the state, which can then only be newer.
-        let index = *core.group.applied().borrow();
-        core.view.keep(lag_ms, index);
+        let index = *node.group.applied().borrow();
+        node.view.keep(lag_ms, index);
         tokio::select! {
             changed = views.changed() => if changed.is_err() { return },
             changed = faults.changed() => if changed.is_err() { return },

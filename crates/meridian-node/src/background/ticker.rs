@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use meridian_chaos::{FactSummary, key_names};
-use meridian_crypto::OsEntropy;
+use meridian_crypto::{OsEntropy, Vault};
 use meridian_kms::{KeyRef, Region};
 
 use crate::background::leadership::{until_leading, until_not_leading};
-use crate::core::Core;
+use crate::state::raft_node::RaftNode;
 
 /// The machine's clock may be set while the task sleeps: it looks again after
 /// this time.
@@ -19,41 +19,41 @@ const SLEEP_MAX: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(100);
 
 /// Runs until the node stops.
-pub async fn run(core: Arc<Core>) {
-    let mut status = core.status.clone();
+pub async fn run(node: Arc<RaftNode>, vault: Arc<Vault>) {
+    let mut status = node.watch_status();
     while until_leading(&mut status).await {
-        let mut leading = core.status.clone();
+        let mut leading = node.watch_status();
         tokio::select! {
             biased;
             () = until_not_leading(&mut leading) => {}
-            () = tick(&core) => return,
+            () = tick(&node, &vault) => return,
         }
     }
 }
 
-async fn tick(core: &Core) {
-    let mut views = core.view.follow();
+async fn tick(node: &RaftNode, vault: &Vault) {
+    let mut views = node.view.follow();
     loop {
         let region = views.borrow_and_update().clone();
-        match sleep_needed(core, &region) {
+        match sleep_needed(node, &region) {
             None => {
                 if views.changed().await.is_err() {
                     return;
                 }
             }
             Some(Duration::ZERO) => {
-                let now = core.now(&region);
+                let now = node.now(&region);
                 let changes = region.plan_due(
                     now,
-                    |key| is_held_back(core, &region, key),
-                    &core.vault,
+                    |key| is_held_back(node, &region, key),
+                    vault,
                     &mut OsEntropy,
                 );
                 if changes.is_empty() {
                     tokio::time::sleep(RETRY).await;
                 }
                 for change in changes {
-                    if let Err(error) = core.propose(change).await {
+                    if let Err(error) = node.propose(change).await {
                         tracing::debug!(?error, "tick not committed");
                         tokio::time::sleep(RETRY).await;
                         break;
@@ -71,15 +71,15 @@ async fn tick(core: &Core) {
 }
 
 /// Whether a fault stretches the rotation of a key.
-fn is_held_back(core: &Core, region: &Region, key: &KeyRef) -> bool {
-    let here = core.region.as_str();
+fn is_held_back(node: &RaftNode, region: &Region, key: &KeyRef) -> bool {
+    let here = node.region.as_str();
     let preparation = FactSummary::of_own_preparation(key_names(region, key));
-    core.faults.withholds((here, here), &preparation)
+    node.faults.withholds((here, here), &preparation)
 }
 
 /// Time until something falls due. `None` if nothing ever does.
-fn sleep_needed(core: &Core, region: &Region) -> Option<Duration> {
-    let left_ms = region.next_deadline()?.0.saturating_sub(core.now(region).0);
+fn sleep_needed(node: &RaftNode, region: &Region) -> Option<Duration> {
+    let left_ms = region.next_deadline()?.0.saturating_sub(node.now(region).0);
     let left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0));
     Some(left.min(SLEEP_MAX))
 }

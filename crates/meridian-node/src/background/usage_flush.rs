@@ -15,8 +15,8 @@ use meridian_serving::time_limits;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::core::Core;
-use crate::serving::key_uses::{KeyUses, USES_PER_ENTRY_MAX};
+use crate::background::key_uses::{KeyUses, USES_PER_ENTRY_MAX};
+use crate::state::raft_node::RaftNode;
 
 /// How old a use at another node may be before GetKeyLastUsage shows it.
 const EVERY: Duration = Duration::from_secs(10);
@@ -56,12 +56,12 @@ impl UsageFlush {
 }
 
 /// Runs until the node stops.
-pub async fn run(core: Arc<Core>, waiting: FlushRequests) {
+pub async fn run(node: Arc<RaftNode>, uses: Arc<KeyUses>, waiting: FlushRequests) {
     let commit = |change| {
-        let core = core.clone();
-        async move { commit(&core, change).await }.boxed()
+        let node = node.clone();
+        async move { commit(&node, change).await }.boxed()
     };
-    serve(&core.uses, waiting, commit).await;
+    serve(&uses, waiting, commit).await;
 }
 
 async fn serve(
@@ -102,17 +102,17 @@ async fn tell(uses: &KeyUses, commit: &impl Fn(Change) -> BoxFuture<'static, boo
     uses.put_back(taken.into_iter().skip(told).collect());
 }
 
-async fn commit(core: &Core, change: Change) -> bool {
-    let Some(leader) = core.leader(Instant::now() + time_limits::LEADER).await else {
+async fn commit(node: &RaftNode, change: Change) -> bool {
+    let Some(leader) = node.leader(Instant::now() + time_limits::LEADER).await else {
         return false;
     };
-    if leader == core.node_id {
-        return core.propose(change).await.is_ok();
+    if leader == node.id {
+        return node.propose(change).await.is_ok();
     }
-    let Some(address) = core.directory.address(&core.region, leader) else {
+    let Some(address) = node.directory.address(&node.region, leader) else {
         return false;
     };
-    let Ok(client) = core.directory.client(&address) else {
+    let Ok(client) = node.directory.client(&address) else {
         return false;
     };
     let entry = Entry {
@@ -123,7 +123,7 @@ async fn commit(core: &Core, change: Change) -> bool {
     let message = NoteUsesRequest {
         uses: entry.encode().into(),
     };
-    let asked = core.ask_node(leader, TIMEOUT, move || {
+    let asked = node.ask_node(leader, TIMEOUT, move || {
         let (mut client, message) = (client.clone(), message.clone());
         Box::pin(async move { client.note_uses(message).await })
     });

@@ -8,13 +8,13 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
+use meridian_api::machine_now_ms;
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, Region, RegionName};
 use meridian_proto::node::v1::EventPosition;
 use tokio::sync::watch;
 
-use crate::clock::machine_now_ms;
 use crate::events::event::{Event, LiveEvent};
 
 /// The time that is kept is kept in so many parts. The oldest is forgotten as a whole.
@@ -56,7 +56,7 @@ pub struct RecentEvents {
 #[derive(Default)]
 struct State {
     parts: VecDeque<Part>,
-    now: Situation,
+    now: ClusterState,
     is_closed: bool,
     /// The last second in which calls were refused, and how many.
     refused: (i64, u32),
@@ -65,7 +65,7 @@ struct State {
 /// How everything was at a moment, and what happened then.
 struct Part {
     at_ms: i64,
-    start: Situation,
+    start: ClusterState,
     /// The number of its first event.
     first: u64,
     events: Vec<Event>,
@@ -73,7 +73,7 @@ struct Part {
 
 /// How the cluster is.
 #[derive(Clone, Default)]
-pub struct Situation {
+pub struct ClusterState {
     /// All regions, with their values where this process has nodes of them.
     pub regions: Vec<(RegionName, Option<Arc<Region>>)>,
     /// What is wrong, by its ID.
@@ -152,7 +152,7 @@ impl RecentEvents {
     }
 
     /// These things have happened, and led to this.
-    pub fn add(&self, events: Vec<Event>, now: &Situation) {
+    pub fn add(&self, events: Vec<Event>, now: &ClusterState) {
         let mut state = self.state();
         self.append(&mut state, events);
         state.now = now.clone();
@@ -166,7 +166,7 @@ impl RecentEvents {
     }
 
     /// So much has happened that only this is told. Whoever looks begins anew.
-    pub fn begin_anew(&self, now: Situation) {
+    pub fn begin_anew(&self, now: ClusterState) {
         let mut state = self.state();
         state.parts.clear();
         self.next.send_modify(|next| *next += 1);
@@ -175,7 +175,7 @@ impl RecentEvents {
     }
 
     /// A call was refused. The event is made only if it is told.
-    pub fn refused(&self, event: impl FnOnce(i64, &Situation) -> Option<LiveEvent>) {
+    pub fn refused(&self, event: impl FnOnce(i64, &ClusterState) -> Option<LiveEvent>) {
         let at_ms = self.now_ms();
         let mut state = self.state();
         let is_crowded = state
@@ -305,7 +305,7 @@ impl State {
     }
 }
 
-impl Situation {
+impl ClusterState {
     /// The names of all regions.
     pub fn names(&self) -> Vec<RegionName> {
         self.regions.iter().map(|(name, _)| name.clone()).collect()
@@ -344,10 +344,10 @@ mod tests {
     #[test]
     fn the_oldest_part_is_forgotten_as_a_whole() {
         let events = RecentEvents::default();
-        events.add(Vec::new(), &Situation::default());
+        events.add(Vec::new(), &ClusterState::default());
         for _ in 0..=PARTS_MAX {
             let now = LiveEvent::Now { at_ms: 0 };
-            events.add(vec![now.into(); PART_EVENTS_MAX], &Situation::default());
+            events.add(vec![now.into(); PART_EVENTS_MAX], &ClusterState::default());
         }
         let batch = events.read(Since::Beginning).expect("there is a batch");
         let kept = PART_EVENTS_MAX * (PARTS_MAX - 1);

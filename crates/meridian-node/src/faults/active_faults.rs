@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use meridian_api::machine_now_ms;
 use meridian_chaos::{
     CallEffects, Condition, FactSummary, Fault, Faults, IncomingCall, LinkEffects, Odds, Queue,
     Staleness,
@@ -13,9 +13,6 @@ use meridian_compat::fault::old_label;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
-use tokio::time::Instant;
-
-use crate::clock::machine_now_ms;
 
 /// The faults that a node obeys.
 #[derive(Clone)]
@@ -79,24 +76,6 @@ impl Odds for LiveOdds<'_> {
         self.0.count(fault);
         *self.0.strikes.entry(fault.id.clone()).or_default() += 1;
     }
-}
-
-/// May a message arrive twice?
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
-    /// A second copy is harmless.
-    AtLeastOnce,
-    /// A second copy would be carried out again, so it is never delivered.
-    AtMostOnce,
-}
-
-/// Why a message over a link has no answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MessageFailure<E> {
-    /// The message or its answer was lost or is late.
-    OnTheWay,
-    /// The receiver or the real network returned an error.
-    Failed(E),
 }
 
 impl Default for ActiveFaults {
@@ -330,165 +309,10 @@ impl ActiveFaults {
             }
         }
     }
-
-    /// Sends a message over a link with its faults, and returns the answer. The sender gives up
-    /// after `timeout`, which gets the injected delay. A message that is held or late still
-    /// arrives. If it arrives twice, the first answer counts.
-    pub async fn over<T, E>(
-        &self,
-        (from, to): (&str, &str),
-        bytes: u64,
-        delivery: Delivery,
-        timeout: impl FnOnce(Duration) -> Duration,
-        send: impl Fn() -> BoxFuture<'static, Result<T, E>> + Send + Sync + 'static,
-    ) -> Result<T, MessageFailure<E>>
-    where
-        T: Send + 'static,
-        E: Send + 'static,
-    {
-        let there = self.link_effects((from, to), bytes);
-        let back = self.link_effects((to, from), 0);
-        let injected = there.delay_ms.saturating_add(back.delay_ms);
-        let deadline = Instant::now() + timeout(Duration::from_millis(injected));
-        if (there, back) == (LinkEffects::NONE, LinkEffects::NONE) {
-            let answer = tokio::time::timeout_at(deadline, send()).await;
-            return answer
-                .map_err(|_| MessageFailure::OnTheWay)?
-                .map_err(MessageFailure::Failed);
-        }
-        if there.lost {
-            self.lost_until(deadline, from, to).await;
-            return Err(MessageFailure::OnTheWay);
-        }
-        let (faults, way) = (self.clone(), (from.to_owned(), to.to_owned()));
-        let crossing = tokio::spawn(async move {
-            if there.held {
-                let released = |set: &Faults, now| !set.holds(&way.0, &way.1, now);
-                faults.until(released).await;
-            }
-            tokio::time::sleep(Duration::from_millis(there.delay_ms)).await;
-            if delivery == Delivery::AtLeastOnce {
-                for _ in 1..there.copies {
-                    drop(tokio::spawn(send()));
-                }
-            }
-            send().await
-        });
-        let answer = tokio::time::timeout_at(deadline, crossing).await;
-        let answer = answer.map(|joined| {
-            joined.unwrap_or_else(|gone| std::panic::resume_unwind(gone.into_panic()))
-        });
-        let answer = answer
-            .map_err(|_| MessageFailure::OnTheWay)?
-            .map_err(MessageFailure::Failed)?;
-        if back.lost || back.held {
-            self.lost_until(deadline, to, from).await;
-            return Err(MessageFailure::OnTheWay);
-        }
-        let late = Duration::from_millis(back.delay_ms);
-        match tokio::time::timeout_at(deadline, tokio::time::sleep(late)).await {
-            Ok(()) => Ok(answer),
-            Err(_) => Err(MessageFailure::OnTheWay),
-        }
-    }
-
-    /// The sender notices a lost message at the time-out, or when a cut link has healed.
-    async fn lost_until(&self, deadline: Instant, from: &str, to: &str) {
-        let noticed = async {
-            match self.cuts(from, to) {
-                true => self.until(|set, now| !set.cuts(from, to, now)).await,
-                false => std::future::pending().await,
-            }
-        };
-        // Either way the message is lost.
-        let _ = tokio::time::timeout_at(deadline, noticed).await;
-    }
 }
 
-#[cfg(test)]
-mod tests {
-    use std::sync::atomic::{AtomicU32, Ordering};
-
-    use futures::FutureExt;
-    use meridian_chaos::{At, Effect};
-    use meridian_proto::v1::{Delay, Link};
-
-    use super::*;
-
-    const TIMEOUT: Duration = Duration::from_secs(5);
-
-    fn active(effect: Effect) -> ActiveFaults {
-        let faults = ActiveFaults::default();
-        let link = Link {
-            from: "us-east-1".into(),
-            to: "eu-west-1".into(),
-            both_directions: false,
-        };
-        faults.change(|set| set.add(Fault::new("f", At::Link(link), effect)));
-        faults
-    }
-
-    /// Sends the message once, and counts how often it has arrived.
-    async fn send(
-        faults: &ActiveFaults,
-        arrived: &Arc<AtomicU32>,
-    ) -> Result<(), MessageFailure<()>> {
-        let arrived = arrived.clone();
-        faults
-            .over(
-                ("us-east-1", "eu-west-1"),
-                0,
-                Delivery::AtLeastOnce,
-                |_| TIMEOUT,
-                move || {
-                    arrived.fetch_add(1, Ordering::SeqCst);
-                    futures::future::ready(Ok(())).boxed()
-                },
-            )
-            .await
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_message_over_a_cut_link_is_lost_once_the_link_is_whole() {
-        let faults = active(Effect::Cut(()));
-        let arrived = Arc::default();
-        let mut sending = std::pin::pin!(send(&faults, &arrived));
-        assert!(sending.as_mut().now_or_never().is_none());
-        faults.change(Faults::clear);
-        assert_eq!(sending.await, Err(MessageFailure::OnTheWay));
-        assert_eq!(arrived.load(Ordering::SeqCst), 0);
-        assert_eq!(send(&faults, &arrived).await, Ok(()));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_held_message_arrives_when_it_is_released_after_its_sender_gave_up() {
-        let faults = active(Effect::Pause(()));
-        let arrived = Arc::default();
-        assert_eq!(send(&faults, &arrived).await, Err(MessageFailure::OnTheWay));
-        assert_eq!(arrived.load(Ordering::SeqCst), 0);
-        faults.change(Faults::clear);
-        while arrived.load(Ordering::SeqCst) == 0 {
-            tokio::task::yield_now().await;
-        }
-        assert_eq!(faults.struck(), BTreeMap::from([("link pause", 1)]));
-        assert_eq!([(); 2].map(|()| faults.take_strikes("f")), [1, 0]);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_duplicated_message_arrives_twice_and_a_late_one_after_its_time_out() {
-        let faults = active(Effect::Repeat(()));
-        let arrived = Arc::default();
-        assert_eq!(send(&faults, &arrived).await, Ok(()));
-        while arrived.load(Ordering::SeqCst) != 2 {
-            tokio::task::yield_now().await;
-        }
-        let faults = active(Effect::Delay(Delay {
-            by_ms: 6000,
-            ..Delay::default()
-        }));
-        assert_eq!(send(&faults, &arrived).await, Err(MessageFailure::OnTheWay));
-        assert_eq!(arrived.load(Ordering::SeqCst), 2);
-        tokio::time::sleep(Duration::from_secs(2)).await;
-        assert_eq!(arrived.load(Ordering::SeqCst), 3);
-    }
+/// The faults that are active now, by their IDs.
+pub fn active(faults: &Faults, now_ms: i64) -> BTreeMap<String, Fault> {
+    let named = |fault: &Fault| (fault.id.clone(), fault.clone());
+    faults.iter(now_ms).map(named).collect()
 }

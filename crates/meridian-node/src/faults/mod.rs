@@ -1,9 +1,6 @@
-//! Faults: the active ones, the service that changes them, and the code that applies them to
-//! messages, disks and nodes.
+//! The active faults of a process, and their effects on messages, disks and single calls.
 
 pub mod active_faults;
-pub mod chaos_http;
-pub mod chaos_service;
-pub mod faulty;
+pub mod injection;
+pub mod messages;
 pub mod node_disk;
-pub mod node_faults;

@@ -3,15 +3,16 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 
-use meridian_kms::RegionName;
+use meridian_kms::{CommitResult, RegionName};
 use meridian_proto::node::v1::node_client::NodeClient;
-use meridian_raft::NodeId;
+use meridian_raft::{Group, NodeId};
 use tokio::sync::watch;
 use tonic::transport::Channel;
 
-use crate::core::Core;
-use crate::peers::answering::Answering;
-use crate::peers::network::{Network, NodeName};
+use crate::peers::network::Network;
+use crate::peers::peer_health::PeerHealth;
+use crate::topology::addresses::{NodeAddress, RegionAddresses};
+use crate::topology::node_name::NodeName;
 
 /// A message between nodes may hold a long batch of log entries.
 pub const MESSAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -19,36 +20,12 @@ pub const MESSAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Where AWS has what is of no region.
 const GLOBAL: &str = "us-east-1";
 
-/// One node's place.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeAddress {
-    /// Its ID in its region's group.
-    pub id: NodeId,
-    /// Where other nodes reach it in the [`Network`].
-    pub peer_address: String,
-}
-
-/// A region's places.
-#[derive(Clone, Debug)]
-pub struct Places {
-    pub region: RegionName,
-    /// The port of the region itself, where one process serves it.
-    pub address: Option<String>,
-    pub nodes: Vec<NodeAddress>,
-}
-
-impl Places {
-    pub fn each(&self) -> impl Iterator<Item = (&RegionName, &NodeAddress)> {
-        self.nodes.iter().map(|node| (&self.region, node))
-    }
-}
-
 /// All nodes by region, and one connection to each, opened when it is first used.
 pub struct Directory {
     home: RegionName,
     /// Some are founded while others run.
-    regions: watch::Sender<Arc<Vec<Places>>>,
-    pub answering: Arc<Answering>,
+    regions: watch::Sender<Arc<Vec<RegionAddresses>>>,
+    pub peer_health: Arc<PeerHealth>,
     connections: RwLock<Arc<Connections>>,
 }
 
@@ -57,7 +34,7 @@ struct Connections {
     network: Arc<Network>,
     channels: Mutex<HashMap<String, Channel>>,
     /// The nodes in this process, by peer address.
-    local: RwLock<HashMap<String, Weak<Core>>>,
+    local: RwLock<HashMap<String, Weak<Group<CommitResult>>>>,
 }
 
 impl Connections {
@@ -72,7 +49,7 @@ impl Connections {
 
 impl Directory {
     /// A directory of these regions, which keep their order.
-    pub fn new(regions: Vec<Places>, network: Arc<Network>) -> Directory {
+    pub fn new(regions: Vec<RegionAddresses>, network: Arc<Network>) -> Directory {
         let mut names = regions.iter().map(|places| &places.region);
         let global = names.clone().find(|name| name.as_str() == GLOBAL);
         Directory {
@@ -81,7 +58,7 @@ impl Directory {
                 .cloned()
                 .unwrap_or_else(|| GLOBAL.parse().expect("a region's name")),
             regions: watch::Sender::new(Arc::new(regions)),
-            answering: Arc::default(),
+            peer_health: Arc::default(),
             connections: RwLock::new(Connections::new(network)),
         }
     }
@@ -91,7 +68,7 @@ impl Directory {
         Directory {
             home: self.home.clone(),
             regions: self.regions.clone(),
-            answering: self.answering.clone(),
+            peer_health: self.peer_health.clone(),
             connections: RwLock::new(self.connections()),
         }
     }
@@ -108,26 +85,26 @@ impl Directory {
     }
 
     /// Another region begins.
-    pub fn add(&self, places: Places) {
-        let add = |regions: &mut Arc<Vec<Places>>| Arc::make_mut(regions).push(places);
+    pub fn add(&self, places: RegionAddresses) {
+        let add = |regions: &mut Arc<Vec<RegionAddresses>>| Arc::make_mut(regions).push(places);
         self.regions.send_modify(add);
     }
 
     /// A region has not begun after all.
     pub fn remove(&self, region: &RegionName) {
-        let remove = |regions: &mut Arc<Vec<Places>>| {
+        let remove = |regions: &mut Arc<Vec<RegionAddresses>>| {
             Arc::make_mut(regions).retain(|places| places.region != *region);
         };
         self.regions.send_modify(remove);
     }
 
     /// All regions, at once and whenever there is another one.
-    pub fn follow(&self) -> watch::Receiver<Arc<Vec<Places>>> {
+    pub fn follow(&self) -> watch::Receiver<Arc<Vec<RegionAddresses>>> {
         self.regions.subscribe()
     }
 
     /// All regions, in the order of the configuration.
-    pub fn all(&self) -> Arc<Vec<Places>> {
+    pub fn all(&self) -> Arc<Vec<RegionAddresses>> {
         self.regions.borrow().clone()
     }
 
@@ -153,14 +130,14 @@ impl Directory {
     pub fn to_ask(&self, region: &RegionName) -> Vec<String> {
         let nodes = self.nodes(region).into_iter();
         let mut addresses: Vec<String> = nodes.map(|place| place.peer_address).collect();
-        self.answering.sort(&mut addresses);
+        self.peer_health.sort(&mut addresses);
         addresses
     }
 
     /// The peer address of a node.
     pub fn address(&self, region: &RegionName, id: NodeId) -> Option<String> {
         let all = self.all();
-        let mut nodes = all.iter().flat_map(Places::each);
+        let mut nodes = all.iter().flat_map(RegionAddresses::each);
         let found = nodes.find(|(name, node)| *name == region && node.id == id);
         found.map(|(_, node)| node.peer_address.clone())
     }
@@ -171,17 +148,17 @@ impl Directory {
     }
 
     /// A node of this process has started at a peer address.
-    pub fn set_local(&self, peer_address: &str, core: &Arc<Core>) {
+    pub fn set_local(&self, peer_address: &str, group: &Arc<Group<CommitResult>>) {
         let connections = self.connections();
         let mut local = connections
             .local
             .write()
             .unwrap_or_else(PoisonError::into_inner);
-        local.insert(peer_address.to_owned(), Arc::downgrade(core));
+        local.insert(peer_address.to_owned(), Arc::downgrade(group));
     }
 
     /// The node at a peer address, if it is in this process. It may have stopped.
-    pub fn local(&self, peer_address: &str) -> Option<Arc<Core>> {
+    pub fn local(&self, peer_address: &str) -> Option<Arc<Group<CommitResult>>> {
         let connections = self.connections();
         let local = connections
             .local
@@ -213,7 +190,7 @@ impl Directory {
 
     fn node_at(&self, peer_address: &str) -> Option<NodeName> {
         let all = self.all();
-        let mut nodes = all.iter().flat_map(Places::each);
+        let mut nodes = all.iter().flat_map(RegionAddresses::each);
         let (region, node) = nodes.find(|(_, node)| node.peer_address == peer_address)?;
         let (region, id) = (region.clone(), node.id);
         Some(NodeName { region, id })

@@ -56,13 +56,13 @@ async fn in_time<T>(
 ) -> Result<T, String> {
     let why = match tokio::time::timeout(NODE_TIMEOUT, call).await {
         Ok(Ok(answer)) => {
-            directory.answering.answered(address);
+            directory.peer_health.answered(address);
             return Ok(answer.into_inner());
         }
         Ok(Err(status)) => status.message().to_owned(),
         Err(_) => "timed out".into(),
     };
-    directory.answering.kept_silent(address);
+    directory.peer_health.failed(address);
     Err(why)
 }
 

@@ -1,12 +1,13 @@
-//! The calls between nodes, and the addresses of all nodes.
+//! The client side of calls between nodes, and the connections that carry them.
 
 mod address;
-pub mod answering;
 pub mod directory;
-pub mod forward;
+pub mod fault_injection;
 pub mod forwarded;
 pub mod leaders;
 pub mod links;
+pub mod listener;
 pub mod network;
-pub mod peer_server;
+pub mod peer_health;
 pub mod raft_transport;
+pub mod remote_kms;

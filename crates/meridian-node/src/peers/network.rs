@@ -3,18 +3,15 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::error::Error as _;
-use std::str::FromStr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use std::{fmt, io, iter};
+use std::{io, iter};
 
 use axum::serve::Listener;
 use futures::future::abortable;
 use futures::{StreamExt as _, stream};
 use hyper_util::rt::TokioIo;
 use meridian_api::{Arrival, Arrivals, Duplex};
-use meridian_kms::RegionName;
-use meridian_raft::NodeId;
 use meridian_tls::NodeTls;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::DuplexStream;
@@ -24,7 +21,8 @@ use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
 use crate::peers::address::Address;
-use crate::start::port::bind;
+use crate::peers::listener::bind;
+use crate::topology::node_name::NodeName;
 
 /// How long it may take to connect, before the next node is tried. A machine that is gone does not
 /// answer, and a process that hangs shows no certificate.
@@ -49,40 +47,6 @@ const PIPE_BYTES: usize = 1 << 20;
 /// How many callers may come after one that has not shown its certificate yet. Then it has to go, so
 /// that strangers who keep silent cannot make nodes wait.
 const HANDSHAKES_MAX: usize = 128;
-
-/// A node of the cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeName {
-    pub region: RegionName,
-    pub id: NodeId,
-}
-
-impl NodeName {
-    /// How its certificate names it.
-    pub fn in_certificate(&self) -> String {
-        format!("node-{}.{}", self.id, self.region)
-    }
-}
-
-impl FromStr for NodeName {
-    type Err = io::Error;
-
-    /// The other way round.
-    fn from_str(text: &str) -> io::Result<NodeName> {
-        let parts = text.strip_prefix("node-").and_then(|it| it.split_once('.'));
-        let name = parts.and_then(|(id, region)| {
-            let (id, region) = (id.parse().ok()?, region.parse().ok()?);
-            Some(NodeName { region, id })
-        });
-        name.ok_or_else(|| io::Error::other(format!("invalid node name {text:?}")))
-    }
-}
-
-impl fmt::Display for NodeName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "node {} of {}", self.id, self.region)
-    }
-}
 
 /// There is no connection, so the request has not left this node.
 #[derive(Debug, thiserror::Error)]

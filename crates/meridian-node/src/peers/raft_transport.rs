@@ -32,8 +32,8 @@ impl Transport for GrpcTransport {
             let unreachable = |why: &dyn ToString| TransportError::Unreachable(why.to_string());
             let address = self.directory.address(&self.region, target);
             let address = address.ok_or_else(|| unreachable(&"not in the configuration"))?;
-            if let Some(core) = self.directory.local(&address) {
-                let handled = tokio::time::timeout(timeout, core.group.handle(kind, payload)).await;
+            if let Some(group) = self.directory.local(&address) {
+                let handled = tokio::time::timeout(timeout, group.handle(kind, payload)).await;
                 return handled.map_err(|_| TransportError::Timeout)?.map_err(
                     |error| match error {
                         HandleError::Malformed(why) | HandleError::Failed(why) => {

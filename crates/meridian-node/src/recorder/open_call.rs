@@ -5,21 +5,20 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use meridian_api::CallError;
+use meridian_api::{CallError, machine_now_ms};
 use meridian_chaos::Faults;
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 use meridian_kms::{Caller, KeyRef, KmsArn, Operation, RegionName, Request, Response};
 use meridian_raft::NodeId;
 use tokio::sync::watch;
 
-use crate::clock::machine_now_ms;
-use crate::core::Core;
+use crate::faults::injection::Injection;
+use crate::recorder::call_style::manner;
 use crate::recorder::known_ciphertexts::KnownCiphertext;
-use crate::recorder::manner::manner;
 use crate::recorder::part::Note;
 use crate::recorder::request_facts::{RequestFacts, ciphertext_print};
 use crate::recorder::{Recorder, State, number};
-use crate::serving::injection::Injection;
+use crate::state::raft_node::RaftNode;
 
 /// A client that leaves before this time gave up early. After it, the cluster did not answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -27,7 +26,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// A call that has not ended.
 pub struct OpenCall {
     recorder: Arc<Recorder>,
-    core: Arc<Core>,
+    node: Arc<RaftNode>,
     call: u64,
     request_id: String,
     operation: Operation,
@@ -49,17 +48,17 @@ impl Recorder {
     /// A client calls a node; with `refused` a fault will refuse the call.
     pub fn begin(
         self: &Arc<Self>,
-        core: &Arc<Core>,
+        node: &Arc<RaftNode>,
         caller: &Caller,
         request: &Request,
         refused: bool,
         injection: &Injection,
     ) -> OpenCall {
-        let faults = core.faults.follow();
+        let faults = node.faults.follow();
         let operation = request.operation();
-        let region = self.place(&core.region);
-        let view = core.view.applied();
-        let oldest = oldest_view(core).filter(|_| !operation.is_write());
+        let region = self.place(&node.region);
+        let view = node.view.applied();
+        let oldest = oldest_view(node).filter(|_| !operation.is_write());
         let manner = manner(request, &self.fingerprints);
         let mut state = self.state();
         state.calls += 1;
@@ -95,11 +94,11 @@ impl Recorder {
             call,
             client,
             region,
-            node: number(core.node_id),
+            node: number(node.id),
             invocation: caller.invocation.clone(),
             key: asked.key,
             ciphertext: asked.ciphertext.clone(),
-            cut_off: is_cut_off(core),
+            cut_off: is_cut_off(node),
             as_of_ms,
             manner: Some(manner),
             ..Invoked::of(request, &self.regions())
@@ -108,15 +107,15 @@ impl Recorder {
         drop(state);
         OpenCall {
             recorder: self.clone(),
-            core: core.clone(),
+            node: node.clone(),
             call,
             request_id: caller.request_id.clone(),
             operation,
             asked,
             began: Instant::now(),
-            sound: soundness(core).filter(|_| injection.is_none()),
+            sound: soundness(node).filter(|_| injection.is_none()),
             refused,
-            stale: is_injected_stale || is_stale(core),
+            stale: is_injected_stale || is_stale(node),
             dated: oldest.is_some() && !is_injected_stale,
             faults,
             ended: false,
@@ -131,7 +130,7 @@ impl OpenCall {
         let sound = self.is_sound();
         // A fault that was active only for a moment may have let this read see an older view.
         let stale = !self.operation.is_write()
-            && (self.stale || is_stale(&self.core) || self.faults.has_changed().unwrap_or(true));
+            && (self.stale || is_stale(&self.node) || self.faults.has_changed().unwrap_or(true));
         let recorder = self.recorder.clone();
         let mut state = recorder.state();
         let (at_ms, call) = (state.journal.now_ms(), self.call);
@@ -159,7 +158,7 @@ impl OpenCall {
 
     fn is_sound(&self) -> bool {
         let unchanged = !self.faults.has_changed().unwrap_or(true);
-        unchanged && self.sound.is_some() && self.sound == soundness(&self.core)
+        unchanged && self.sound.is_some() && self.sound == soundness(&self.node)
     }
 
     /// What the answer says, as far as promises are about it.
@@ -237,7 +236,7 @@ impl OpenCall {
                 text: kept.text,
             });
         } else {
-            let region = self.recorder.place(&self.core.region);
+            let region = self.recorder.place(&self.node.region);
             state.known_ciphertexts.keep(region, blob, kept);
         }
     }
@@ -262,32 +261,31 @@ impl Drop for OpenCall {
 
 /// The leader that the called node knows, and its term, unless a fault is active
 /// inside of the region.
-fn soundness(core: &Core) -> Option<(NodeId, u64)> {
-    if core
+fn soundness(node: &RaftNode) -> Option<(NodeId, u64)> {
+    if node
         .faults
         .current()
-        .is_any_in(core.region.as_str(), machine_now_ms())
+        .is_any_in(node.region.as_str(), machine_now_ms())
     {
         return None;
     }
-    let status = core.status.borrow();
-    status.leader.map(|leader| (leader, status.term))
+    node.known_leader()
 }
 
 /// Does a fault have this node answer reads from an older view?
-fn is_stale(core: &Core) -> bool {
-    longest_lag_ms(core).is_some()
+fn is_stale(node: &RaftNode) -> bool {
+    longest_lag_ms(node).is_some()
 }
 
-fn longest_lag_ms(core: &Core) -> Option<u64> {
-    let faults = core.faults.current();
-    faults.longest_lag_ms(core.region.as_str(), core.node_id, machine_now_ms())
+fn longest_lag_ms(node: &RaftNode) -> Option<u64> {
+    let faults = node.faults.current();
+    faults.longest_lag_ms(node.region.as_str(), node.id, machine_now_ms())
 }
 
 /// The place in the log of the oldest view that a fault has this node answer
 /// reads from; nothing without one, or if it cannot be told.
-fn oldest_view(core: &Core) -> Option<u64> {
-    core.view.index_of_ms_ago(longest_lag_ms(core)?)
+fn oldest_view(node: &RaftNode) -> Option<u64> {
+    node.view.index_of_ms_ago(longest_lag_ms(node)?)
 }
 
 impl Recorder {
@@ -335,9 +333,9 @@ impl State {
 }
 
 /// Is every link from this node's region cut?
-fn is_cut_off(core: &Core) -> bool {
-    let here = core.region.as_str();
-    let regions = core.directory.names();
-    let mut others = regions.iter().filter(|it| **it != core.region);
-    regions.len() > 1 && others.all(|there| core.faults.cuts(here, there.as_str()))
+fn is_cut_off(node: &RaftNode) -> bool {
+    let here = node.region.as_str();
+    let regions = node.directory.names();
+    let mut others = regions.iter().filter(|it| **it != node.region);
+    regions.len() > 1 && others.all(|there| node.faults.cuts(here, there.as_str()))
 }

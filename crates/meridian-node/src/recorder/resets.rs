@@ -7,7 +7,7 @@ use meridian_kms::Region;
 
 use crate::recorder::Recorder;
 use crate::recorder::agreed::AgreedRegion;
-use crate::start::region_states::States;
+use crate::state::region_states::States;
 
 impl Recorder {
     /// Records a reset, and returns the recorder for what follows. Open calls end with an unknown

@@ -3,5 +3,4 @@
 mod encryption_contexts;
 mod fault_reason;
 pub mod log;
-pub mod routes;
 mod sampler;

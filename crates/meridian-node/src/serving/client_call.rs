@@ -17,58 +17,19 @@ use meridian_serving::{
     Attempt, Leader, Member, Node, NotCommitted, spread_grants, time_limits, view_of,
 };
 use tokio::sync::OnceCell;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
-use crate::core::Core;
-use crate::peers::forward;
-use crate::serving::injection::PinnedViews;
-use crate::serving::kms::NodeKms;
-use crate::serving::long_plans::NotPlanned;
+use crate::serving::blocking_pool::Aborted;
+use crate::serving::forward;
+use crate::serving::pinned_views::PinnedViews;
+use crate::serving::services::Services;
+use crate::state::raft_node::LeaderLookup;
 
 /// What the key that an operator makes is to be, if it has chosen.
 pub type MakeChosen<'a> = &'a (dyn Fn() -> Option<Chosen> + Sync);
 
-/// This node as a member of its region, until a deadline.
-pub struct Membership<'a> {
-    core: &'a Core,
-    deadline: Instant,
-}
-
-impl<'a> Membership<'a> {
-    /// For as long as a node may look for a leader.
-    pub fn new(core: &'a Core) -> Membership<'a> {
-        Membership {
-            core,
-            deadline: Instant::now() + time_limits::LEADER,
-        }
-    }
-}
-
-impl Member for Membership<'_> {
-    async fn leader(&self) -> Option<Leader> {
-        let leader = self.core.leader(self.deadline).await?;
-        Some(match leader == self.core.node_id {
-            true => Leader::Here,
-            false => Leader::Elsewhere,
-        })
-    }
-
-    async fn read_index(&self) -> Option<u64> {
-        self.core.read_index(self.deadline).await
-    }
-
-    async fn applied(&self, index: u64) -> bool {
-        self.core.wait_applied(index, time_limits::LEADER).await
-    }
-
-    async fn look_again(&self) -> bool {
-        self.core.pause(self.deadline).await;
-        Instant::now() < self.deadline
-    }
-}
-
 pub struct ClientCall<'a> {
-    kms: &'a NodeKms,
+    services: &'a Arc<Services>,
     caller: &'a Caller,
     request: &'a Request,
     staleness: Staleness,
@@ -80,19 +41,19 @@ pub struct ClientCall<'a> {
     wrapping_key: OnceCell<WrappingKey>,
     /// Where a replica may go, if the call makes one.
     regions: Vec<RegionName>,
-    membership: Membership<'a>,
+    lookup: LeaderLookup<'a>,
 }
 
 impl<'a> ClientCall<'a> {
     /// A call whose reads see what is as old as this.
     pub fn new(
-        kms: &'a NodeKms,
+        services: &'a Arc<Services>,
         caller: &'a Caller,
         request: &'a Request,
         staleness: Staleness,
     ) -> ClientCall<'a> {
         ClientCall {
-            kms,
+            services,
             caller,
             request,
             staleness,
@@ -100,10 +61,10 @@ impl<'a> ClientCall<'a> {
             operator: None,
             wrapping_key: OnceCell::new(),
             regions: match request {
-                Request::ReplicateKey(_) => kms.core().directory.names(),
+                Request::ReplicateKey(_) => services.node.directory.names(),
                 _ => Vec::new(),
             },
-            membership: Membership::new(kms.core()),
+            lookup: LeaderLookup::new(&services.node),
         }
     }
 
@@ -124,18 +85,18 @@ impl<'a> ClientCall<'a> {
         grants: Option<&Region>,
         answers: &PlanAnswers,
     ) -> Result<Plan, KmsError> {
-        let core = self.kms.core();
+        let services = self.services;
         let mut entropy = OsEntropy;
         let unwrap = |token: &ImportToken, wrapped: &[u8]| {
             let bytes = token.unwrap(wrapped)?;
-            if let Some(recorder) = &core.recorder {
+            if let Some(recorder) = &services.recorder {
                 recorder.imports(self.caller, &bytes);
             }
             Some(bytes)
         };
-        let heard = core.heard(region);
-        let identity = core.identity(&heard, self.caller);
-        let known = (core.known(&heard), identity.as_ref());
+        let heard = services.node.heard(region);
+        let identity = services.authorization.identity(&heard, self.caller);
+        let known = (services.authorization.known(&heard), identity.as_ref());
         let without_material = custom_key::without_material(self.request);
         let mut cx = self.context(region, known, answers, &mut entropy);
         if self.operator.is_none()
@@ -150,7 +111,7 @@ impl<'a> ClientCall<'a> {
         if let Request::CreateKey(new) = self.request
             && new.origin.as_deref() == Some("EXTERNAL")
         {
-            core.wrapping_keys.expect_import();
+            services.wrapping_keys.expect_import();
         }
         let operation = self.request.operation();
         if let Plan::Reply(response) = &plan
@@ -158,7 +119,7 @@ impl<'a> ClientCall<'a> {
         {
             for key in response.keys_used() {
                 let request_id = &cx.caller.request_id;
-                core.uses.note(key, operation, cx.now, request_id);
+                services.uses.note(key, operation, cx.now, request_id);
             }
         }
         Ok(plan)
@@ -169,21 +130,24 @@ impl<'a> ClientCall<'a> {
         let (Request::DisableKey(_) | Request::ScheduleKeyDeletion(_)) = self.request else {
             return;
         };
-        let core = self.kms.core();
-        let region = core.view.applied();
-        let identity = core.identity(&core.heard(&region), self.caller);
+        let services = self.services;
+        let region = services.node.view.applied();
+        let identity = services
+            .authorization
+            .identity(&services.node.heard(&region), self.caller);
         if region.asks_for_last_use(self.caller, identity.as_deref(), self.request) {
-            core.usage_flush.flush().await;
+            services.usage_flush.flush().await;
         }
     }
 
     /// A key that was made ahead, or else one that is made now.
-    async fn take_wrapping_key(&self, spec: WrappingKeySpec) -> Result<WrappingKey, NotPlanned> {
-        let core = self.kms.core();
-        match core.wrapping_keys.take(spec) {
+    async fn take_wrapping_key(&self, spec: WrappingKeySpec) -> Result<WrappingKey, Aborted> {
+        let services = self.services;
+        match services.wrapping_keys.take(spec) {
             Some(key) => Ok(key),
             None => {
-                core.long_plans
+                services
+                    .blocking_pool
                     .run(move || WrappingKey::generate(spec))
                     .await
             }
@@ -193,10 +157,10 @@ impl<'a> ClientCall<'a> {
     /// Answers another region's question about this call.
     pub fn answer(&self, region: &Region, question: &PreflightQuestion) -> PreflightAnswer {
         let (answers, mut entropy) = (PlanAnswers::default(), OsEntropy);
-        let core = self.kms.core();
-        let heard = core.heard(region);
-        let identity = core.identity(&heard, self.caller);
-        let known = (core.known(&heard), identity.as_ref());
+        let services = self.services;
+        let heard = services.node.heard(region);
+        let identity = services.authorization.identity(&heard, self.caller);
+        let known = (services.authorization.known(&heard), identity.as_ref());
         let cx = self.context(region, known, &answers, &mut entropy);
         region.answer_to(&cx, question)
     }
@@ -209,37 +173,38 @@ impl<'a> ClientCall<'a> {
         answers: &'b PlanAnswers,
         entropy: &'b mut OsEntropy,
     ) -> Context<'b> {
-        let core = self.kms.core();
+        let services = self.services;
         let here = region.name().as_str();
         Context {
             caller: self.caller,
             authority: match self.operator {
                 Some(_) => Authority::Operator,
-                None => core.authority(self.caller, identity),
+                None => services.authorization.authority(self.caller, identity),
             },
             principals: Some(known),
             request: self.request,
             chosen: self.operator.and_then(|choose| choose()),
-            vault: &core.vault,
+            vault: &services.vault,
             entropy,
-            now: core.now(region),
+            now: services.node.now(region),
             regions: &self.regions,
             wrapping: Wrapping {
                 key: self.wrapping_key.get(),
                 unwrap: &ImportToken::unwrap,
             },
-            attestation_root: core.attestation_root.as_ref(),
+            attestation_root: services.attestation_root.as_ref(),
             answers,
             effects: PlanEffects {
                 spread_grants: None,
                 tokens_expire_after_ms: match self.request {
-                    Request::ImportKeyMaterial(_) => core.faults.tokens_expire_after_ms(here),
+                    Request::ImportKeyMaterial(_) => {
+                        services.node.faults.tokens_expire_after_ms(here)
+                    }
                     _ => None,
                 },
                 rotation_takes_ms: match (self.request, self.operator) {
-                    (Request::RotateKeyOnDemand(_), None) => {
-                        ROTATION_TAKES_MS.saturating_add(core.faults.rotations_slower_by_ms(here))
-                    }
+                    (Request::RotateKeyOnDemand(_), None) => ROTATION_TAKES_MS
+                        .saturating_add(services.node.faults.rotations_slower_by_ms(here)),
                     _ => 0,
                 },
             },
@@ -249,19 +214,19 @@ impl<'a> ClientCall<'a> {
 
 impl Member for ClientCall<'_> {
     async fn leader(&self) -> Option<Leader> {
-        self.membership.leader().await
+        self.lookup.leader().await
     }
 
     async fn read_index(&self) -> Option<u64> {
-        self.membership.read_index().await
+        self.lookup.read_index().await
     }
 
     async fn applied(&self, index: u64) -> bool {
-        self.membership.applied(index).await
+        self.lookup.applied(index).await
     }
 
     async fn look_again(&self) -> bool {
-        self.membership.look_again().await
+        self.lookup.look_again().await
     }
 }
 
@@ -275,14 +240,14 @@ impl Node for ClientCall<'_> {
     }
 
     fn has_caught_up(&self) -> bool {
-        self.kms.core().has_caught_up()
+        self.services.node.has_caught_up()
     }
 
     async fn plan(&self, staleness: &Staleness, answers: &PlanAnswers) -> Result<Plan, KmsError> {
         self.report_uses_for_policies().await;
-        let core = self.kms.core();
-        let ended = |NotPlanned| KmsError::bare(ErrorCode::KMSInternalException);
-        let current = &core.view;
+        let services = self.services;
+        let ended = |Aborted| KmsError::bare(ErrorCode::KMSInternalException);
+        let current = &services.node.view;
         let (region, grants) = match &self.older_state {
             None => (
                 view_of(current, staleness),
@@ -309,20 +274,22 @@ impl Node for ClientCall<'_> {
         if self.operator.is_some() || !self.request.takes_long() {
             return self.plan_now(&region, grants.as_deref(), answers);
         }
-        let (kms, caller, request) = (self.kms.clone(), self.caller.clone(), self.request.clone());
+        let (owned, caller, request) =
+            (services.clone(), self.caller.clone(), self.request.clone());
         let answers = answers.clone();
-        let planning = core.long_plans.run(move || {
-            let call = ClientCall::new(&kms, &caller, &request, Staleness::default());
+        let planning = services.blocking_pool.run(move || {
+            let call = ClientCall::new(&owned, &caller, &request, Staleness::default());
             call.plan_now(&region, grants.as_deref(), &answers)
         });
         planning.await.map_err(ended)?
     }
 
     async fn ask_region(&self, question: &PreflightQuestion) -> Option<PreflightAnswer> {
-        let (core, region) = (self.kms.core(), &question.region);
-        let (here, there) = (core.region.as_str(), region.as_str());
-        let is_cut = core.faults.cuts(here, there) || core.faults.cuts(there, here);
-        let ask = || core.links.preflight(question);
+        let (services, region) = (self.services, &question.region);
+        let (here, there) = (services.node.region.as_str(), region.as_str());
+        let is_cut =
+            services.node.faults.cuts(here, there) || services.node.faults.cuts(there, here);
+        let ask = || services.links.preflight(question);
         let asked = match self.request {
             // The call goes on without an answer, so it does not wait long for one.
             Request::ReplicateKey(_) if is_cut => return None,
@@ -337,38 +304,41 @@ impl Node for ClientCall<'_> {
     }
 
     async fn ask_proxy(&self, question: ProxyQuestion) -> ProxyExchange {
-        self.kms.core().xks_proxies.ask(question).await
+        self.services.xks_proxies.ask(question).await
     }
 
     async fn propose(&self, change: Change) -> Result<(u64, CommitResult), NotCommitted> {
-        self.kms.core().propose_for(self.caller, change).await
+        self.services.propose_for(self.caller, change).await
     }
 
     async fn hand_to_leader(&self) -> Attempt {
         self.report_uses_for_policies().await;
-        let core = self.kms.core();
-        let leader = core.status.borrow().leader;
-        match leader.filter(|leader| *leader != core.node_id) {
-            Some(leader) => forward::to_leader(core, leader, self.caller, self.request).await,
+        let services = self.services;
+        let leader = services.node.known_leader().map(|(leader, _)| leader);
+        match leader.filter(|leader| *leader != services.node.id) {
+            Some(leader) => {
+                forward::to_leader(&services.node, leader, self.caller, self.request).await
+            }
             None => Attempt::NotLeader,
         }
     }
 
     async fn inform_others(&self) {
-        let core = self.kms.core();
-        let region = core.view.applied();
+        let services = self.services;
+        let region = services.node.view.applied();
         let keys = self.request.named_keys();
         let keys: Vec<KeyRef> = keys
             .filter_map(|it| region.meant(self.caller, it))
             .collect();
-        core.others_know(|region| {
-            let behind = keys.iter().flat_map(|key| region.behind_with(key));
-            behind.cloned().collect()
-        })
-        .await;
+        services
+            .others_know(|region| {
+                let behind = keys.iter().flat_map(|key| region.behind_with(key));
+                behind.cloned().collect()
+            })
+            .await;
     }
 
     async fn flush_usage(&self) {
-        self.kms.core().usage_flush.flush().await;
+        self.services.usage_flush.flush().await;
     }
 }

@@ -7,24 +7,24 @@ use meridian_kms::{Caller, CommitResult, Region, RegionName};
 use meridian_serving::{NotCommitted, Views as _, time_limits};
 use tokio::time::Instant;
 
-use crate::core::Core;
-use crate::peers::forward;
+use crate::serving::forward;
+use crate::serving::services::Services;
 
 /// Serves a call at the node that has got it.
 ///
 /// # Errors
 /// AWS's refusal, or ServiceUnavailable.
 pub async fn serve(
-    core: &Core,
+    services: &Services,
     caller: &Caller,
     request: &QueryRequest,
 ) -> Result<String, IamError> {
-    core.resumed().await;
+    services.node.resumed().await;
     let deadline = Instant::now() + time_limits::LEADER;
-    while let Some(leader) = core.leader(deadline).await {
-        let answered = match leader == core.node_id {
-            true => at_leader(core, caller, request).await,
-            false => forward::query_to_leader(core, leader, caller, request).await,
+    while let Some(leader) = services.node.leader(deadline).await {
+        let answered = match leader == services.node.id {
+            true => at_leader(services, caller, request).await,
+            false => forward::query_to_leader(&services.node, leader, caller, request).await,
         };
         if let Some(answer) = answered {
             return answer;
@@ -32,7 +32,7 @@ pub async fn serve(
         if Instant::now() >= deadline {
             break;
         }
-        core.pause(deadline).await;
+        services.node.pause(deadline).await;
     }
     Err(IamError::unavailable("the region has no leader"))
 }
@@ -40,21 +40,22 @@ pub async fn serve(
 /// The answer; nothing if this node does not lead after all, or somebody else has changed the
 /// account meanwhile.
 async fn at_leader(
-    core: &Core,
+    services: &Services,
     caller: &Caller,
     request: &QueryRequest,
 ) -> Option<Result<String, IamError>> {
-    if !core.barrier().await {
+    if !services.node.barrier().await {
         return None;
     }
-    let (change, answer) = match plan(core, &core.view.newest(), caller, request) {
+    let (change, answer) = match plan(services, &services.node.view.newest(), caller, request) {
         Ok(QueryPlan::Reply(answer)) => return Some(Ok(answer)),
         Ok(QueryPlan::Commit(change, answer)) => (change, answer),
         Err(refused) => return Some(Err(refused)),
     };
-    match core.propose(change).await {
+    match services.node.propose(change).await {
         Ok((_, CommitResult::Done)) => {
-            core.others_know(|region| region.behind_with_accounts().cloned().collect())
+            services
+                .others_know(|region| region.behind_with_accounts().cloned().collect())
                 .await;
             Some(Ok(answer))
         }
@@ -64,24 +65,24 @@ async fn at_leader(
 }
 
 fn plan(
-    core: &Core,
+    services: &Services,
     region: &Region,
     caller: &Caller,
     request: &QueryRequest,
 ) -> Result<QueryPlan, IamError> {
-    let mut others: Vec<RegionName> = core.directory.names();
-    others.retain(|name| *name != core.region);
-    let heard = core.heard(region);
-    let identity = core.identity(&heard, caller);
+    let mut others: Vec<RegionName> = services.node.directory.names();
+    others.retain(|name| *name != services.node.region);
+    let heard = services.node.heard(region);
+    let identity = services.authorization.identity(&heard, caller);
     region.plan_query(&mut QueryContext {
         caller,
-        authority: core.authority(caller, identity.as_ref()),
-        known: core.known(region),
-        heard: core.known(&heard),
+        authority: services.authorization.authority(caller, identity.as_ref()),
+        known: services.authorization.known(region),
+        heard: services.authorization.known(&heard),
         request,
-        vault: &core.vault,
+        vault: &services.vault,
         entropy: &mut OsEntropy,
-        now: core.now(region),
+        now: services.node.now(region),
         others: &others,
     })
 }

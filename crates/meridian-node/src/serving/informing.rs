@@ -8,28 +8,28 @@ use meridian_kms::{Region, RegionName};
 use meridian_serving::time_limits;
 use tokio::time::{sleep, timeout};
 
-use crate::core::Core;
 use crate::peers::leaders::Leaders;
+use crate::serving::services::Services;
 
 /// How long a region may take before it is asked whether it has a leader at all.
 const DOUBT_AFTER: Duration = Duration::from_millis(50);
 
-impl Core {
+impl Services {
     /// Waits until no region is behind with a change, except those that a fault hinders or that
     /// have no leader. Those that take long hear of it only after the answer, which the metrics
     /// count.
-    pub async fn others_know(&self, behind: impl Fn(&Region) -> BTreeSet<RegionName>) {
+    pub(super) async fn others_know(&self, behind: impl Fn(&Region) -> BTreeSet<RegionName>) {
         let awaited = |region: &Region| {
             let mut peers = behind(region);
-            peers.retain(|peer| *peer != self.region && !self.is_hindered(peer));
+            peers.retain(|peer| *peer != self.node.region && !self.is_hindered(peer));
             peers
         };
-        let mut views = self.view.follow();
+        let mut views = self.node.view.follow();
         let in_vain = async {
             loop {
                 sleep(DOUBT_AFTER).await;
-                let peers = awaited(&self.view.applied());
-                if !Leaders(&self.directory).is_there_any(&peers).await {
+                let peers = awaited(&self.node.view.applied());
+                if !Leaders(&self.node.directory).is_there_any(&peers).await {
                     return;
                 }
             }
@@ -45,6 +45,8 @@ impl Core {
 
     /// Whether a fault may make another region hear late of this one.
     fn is_hindered(&self, peer: &RegionName) -> bool {
-        self.faults.hinders(self.region.as_str(), peer.as_str())
+        self.node
+            .faults
+            .hinders(self.node.region.as_str(), peer.as_str())
     }
 }

@@ -1,15 +1,16 @@
-//! Answering the calls of clients at one node.
+//! Serves the requests of clients at one node.
 
-pub mod callers;
-pub mod client_call;
-pub mod iam;
+pub mod authorization;
+pub mod blocking_pool;
+mod caller_cache;
+mod client_call;
+mod forward;
+mod iam;
 mod informing;
-pub mod injection;
-pub mod key_uses;
 pub mod kms;
-pub mod long_plans;
 pub mod operator;
-pub mod view;
+mod pinned_views;
+pub mod services;
 pub mod wrapping_keys;
 pub mod xks_proxies;
-pub mod xks_tls;
+mod xks_tls;

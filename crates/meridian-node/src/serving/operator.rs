@@ -15,12 +15,12 @@ use crate::serving::kms::NodeKms;
 /// # Errors
 /// As [`meridian_api::Kms::call`]; also that the node does not lead.
 pub async fn call(
-    node: &NodeKms,
+    kms: &NodeKms,
     account: AccountId,
     request: Request,
     chosen: MakeChosen<'_>,
 ) -> Result<Response, CallError> {
-    let partition = node.core().region.partition();
+    let partition = kms.node().region.partition();
     let caller = Caller {
         account,
         principal: format!("arn:{partition}:iam::{account}:root"),
@@ -29,7 +29,7 @@ pub async fn call(
         client: Default::default(),
         issued: None,
     };
-    let call = ClientCall::new(node, &caller, &request, Staleness::default());
+    let call = ClientCall::new(&kms.services, &caller, &request, Staleness::default());
     match serve_at_leader(&call.by_operator(chosen)).await {
         Attempt::Answered(_, answer) => answer,
         Attempt::NotLeader => Err(CallError::NoLeader),

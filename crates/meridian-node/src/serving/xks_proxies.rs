@@ -7,8 +7,6 @@
 //! and where it is stands in [`XksSettings`]; without an entry it is
 //! unreachable, so that no test ever calls a machine by accident.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,13 +14,13 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::Request;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
+use meridian_api::machine_now_ms;
 use meridian_iam::signature::{self, SignedRequest, amz_date};
 use meridian_kms::{ProxyAnswer, ProxyExchange, ProxyQuestion};
-use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use crate::clock::machine_now_ms;
+use crate::config::xks::XksSettings;
 use crate::serving::xks_tls::{NotTheProxy, XksTls};
 
 /// Bytes of an answer, at most: several times what the longest one has.
@@ -30,37 +28,6 @@ const ANSWER_BYTES_MAX: usize = 64 * 1024;
 
 /// Begins the address of a proxy that uses TLS.
 const TLS: &str = "https://";
-
-/// Where proxies are, and how long they may take.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct XksSettings {
-    /// `https://host:port` of each proxy, or `host:port` for plain HTTP, by the
-    /// host name in its endpoint.
-    pub proxies: BTreeMap<String, String>,
-    /// PEM file with the certificate authorities to trust when a proxy uses TLS.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ca_file: Option<PathBuf>,
-    /// Milliseconds to wait for a proxy, including the connection. Default: 250, as in AWS.
-    pub timeout_ms: u64,
-}
-
-impl Default for XksSettings {
-    fn default() -> XksSettings {
-        XksSettings {
-            proxies: BTreeMap::new(),
-            ca_file: None,
-            timeout_ms: 250,
-        }
-    }
-}
-
-impl XksSettings {
-    /// True when nothing was set.
-    pub fn is_default(&self) -> bool {
-        *self == XksSettings::default()
-    }
-}
 
 /// A question could not be carried to its proxy and back.
 type Broken = Box<dyn std::error::Error + Send + Sync>;

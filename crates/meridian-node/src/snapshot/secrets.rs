@@ -3,21 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use meridian_crypto::{ClusterSecret, RootKey, Vault};
+use meridian_crypto::{ClusterSecret, RootKey};
 use meridian_kms::RegionName;
 
-use crate::snapshot::Snapshot;
-use crate::start::cluster_secrets::{ClusterSecrets, secrets_dir};
-use crate::start::secrets::{
+use crate::secrets::cluster_secrets::{ClusterSecrets, secrets_dir};
+use crate::secrets::key_files::{
     cluster_secret_file, create_key_file, read_cluster_secret, read_root_key, root_key_file,
 };
+use crate::snapshot::Snapshot;
 
 const NAME_KEY_FILES: &str =
     "use --secrets-dir with the `secrets` directory in the saved cluster's data directory";
-
-pub fn check_values(secrets: &ClusterSecrets, region: &RegionName) -> [[u8; 8]; 2] {
-    Vault::new(region.as_str(), secrets.root(region), secrets.cluster()).check_values()
-}
 
 impl Snapshot {
     /// Adds the secrets of an ephemeral cluster. If that cluster started from a snapshot, the secrets
@@ -110,7 +106,8 @@ impl Snapshot {
     /// The first region that is sealed under other secrets than these.
     fn not_opened_by(&self, secrets: &ClusterSecrets) -> Option<&RegionName> {
         let mut regions = self.regions.iter();
-        let other = regions.find(|it| check_values(secrets, it.state.name()) != it.check_values);
+        let other =
+            regions.find(|it| secrets.vault(it.state.name()).check_values() != it.check_values);
         other.map(|it| it.state.name())
     }
 }

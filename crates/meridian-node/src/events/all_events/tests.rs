@@ -1,11 +1,11 @@
 //! What a reader gets who follows two processes, leaves, and comes back.
 
 use super::*;
-use crate::events::recent_events::Situation;
+use crate::events::recent_events::ClusterState;
 
 pub fn begun() -> Arc<RecentEvents> {
     let events = Arc::new(RecentEvents::default());
-    events.begin_anew(Situation::default());
+    events.begin_anew(ClusterState::default());
     events
 }
 
@@ -92,10 +92,10 @@ async fn everything_is_told_again_only_if_this_process_begins_anew() {
     let (here, there) = (begun(), begun());
     let mut all = both(&here, &there).after("");
     read(&mut all, &["begin", "now"]).await;
-    there.begin_anew(Situation::default());
+    there.begin_anew(ClusterState::default());
     refuse(&there, "A");
     read(&mut all, &["A"]).await;
-    here.begin_anew(Situation::default());
+    here.begin_anew(ClusterState::default());
     read(&mut all, &["begin", "A", "now"]).await;
 }
 
@@ -104,7 +104,7 @@ async fn a_process_that_is_silent_tells_its_past_later() {
     let (here, there) = (begun(), Arc::default());
     let mut all = both(&here, &there).after("");
     read(&mut all, &["begin", "contact", "now"]).await;
-    there.begin_anew(Situation::default());
+    there.begin_anew(ClusterState::default());
     refuse(&there, "A");
     read(&mut all, &["contact", "A"]).await;
 }

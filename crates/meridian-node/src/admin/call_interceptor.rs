@@ -1,0 +1,108 @@
+//! Lets the harness act on a cluster beside the application under test: it sees each call before
+//! the region does, and can add faults or make calls of its own.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use meridian_api::CallError;
+use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
+use meridian_proto::v1;
+use tonic::Status;
+
+use crate::admin::chaos_service::ChaosService;
+use crate::routing::all_regions::AllRegions;
+use crate::routing::interception::BeforeCall;
+use crate::serving::operator;
+
+/// How long a rotation may take that nothing holds up.
+const ROTATED_WITHIN: Duration = Duration::from_secs(1);
+
+#[derive(Clone)]
+pub struct CallInterceptor {
+    regions: Arc<AllRegions>,
+    chaos: ChaosService,
+}
+
+impl CallInterceptor {
+    /// In a process that has all nodes of its cluster.
+    pub(crate) fn new(chaos: ChaosService) -> CallInterceptor {
+        CallInterceptor {
+            regions: chaos.regions.clone(),
+            chaos,
+        }
+    }
+
+    /// Has all that chance decides about faults follow from this number.
+    pub fn set_seed(&self, seed: u64) {
+        self.chaos.faults.set_seed(seed);
+    }
+
+    /// Has this done before each call of a client. There can be only one.
+    pub fn before_each_call(&self, before: BeforeCall) {
+        self.regions.before_each_call(before);
+    }
+
+    /// Makes a fault active, and returns once it is felt: nodes that it crashes are down.
+    ///
+    /// # Errors
+    /// The cluster cannot have this fault.
+    pub async fn add_fault(&self, fault: v1::Fault) -> Result<(), Status> {
+        self.chaos.add(fault).await.map(drop)
+    }
+
+    /// Ends a fault, if it is active.
+    ///
+    /// # Errors
+    /// As [`ChaosService::remove`].
+    pub async fn remove_fault(&self, id: &str) -> Result<(), Status> {
+        self.chaos.remove(id).await.map(drop)
+    }
+
+    /// The current state of a region, if one of its nodes runs.
+    pub fn state_of(&self, region: &RegionName) -> Option<Arc<Region>> {
+        Some(self.regions.local(region)?.pick()?.node().view.applied())
+    }
+
+    /// Calls a region as the root user of an account. A history says that it was no client. A
+    /// rotation takes no time, and is over when this returns.
+    ///
+    /// # Errors
+    /// As [`meridian_api::Kms::call`].
+    pub async fn call(
+        &self,
+        region: &RegionName,
+        account: AccountId,
+        request: Request,
+    ) -> Result<Response, CallError> {
+        let kms = self.regions.local(region).and_then(|it| it.pick());
+        let kms = kms.ok_or(CallError::NoLeader)?;
+        if let Request::RotateKeyOnDemand(asked) = &request {
+            let id = asked.key_id.as_deref().and_then(|id| id.parse().ok());
+            let key = id.map(|id| KeyRef { account, id });
+            let answer = operator::call(&kms, account, request, &|| None).await?;
+            let is_over = |region: &Arc<Region>| key.is_none_or(|key| has_rotated(region, &key));
+            let mut views = kms.node().view.follow();
+            // It goes on by itself where another region is late.
+            let _ = tokio::time::timeout(ROTATED_WITHIN, views.wait_for(is_over)).await;
+            return Ok(answer);
+        }
+        let partition = region.partition();
+        let caller = Caller {
+            account,
+            principal: format!("arn:{partition}:iam::{account}:root"),
+            request_id: uuid::Uuid::new_v4().to_string(),
+            invocation: Some(meridian_judge::call::BYSTANDER.into()),
+            client: Default::default(),
+            issued: None,
+        };
+        kms.begin(caller, request).await
+    }
+}
+
+/// Whether no rotation of a key runs, and the other regions know the last one.
+fn has_rotated(region: &Region, key: &KeyRef) -> bool {
+    let rotates = region
+        .key(key)
+        .is_some_and(|key| key.shared.rotation.is_some());
+    !rotates && region.behind_with(key).next().is_none()
+}

@@ -1,0 +1,7 @@
+//! Operations on the cluster itself, and the permissions that they need.
+
+pub mod call_interceptor;
+pub mod chaos_service;
+pub mod cluster_control;
+pub mod permissions;
+pub mod verdict;

@@ -1,0 +1,109 @@
+//! `Access`: who may call the nodes of a process, and how fast.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context as _, ensure};
+use meridian_api::{Authentication, Throttle};
+use meridian_emulators::local_kms::{Placement, read_any_seed};
+use meridian_iam::Directory;
+use meridian_input::file::read_secret_text;
+use meridian_input::limits::SEED_FILE;
+use meridian_kms::identity::{Account, Known};
+use meridian_kms::{AccountId, Region};
+use meridian_scenario::seed::{Authorization, Seed};
+
+/// What a seed lists beside keys.
+#[derive(Default)]
+pub struct Principals {
+    /// Those who can call, by ARN and access key.
+    pub directory: Arc<Directory>,
+    /// The same by account, as IAM takes them over when it first changes one.
+    pub accounts: BTreeMap<AccountId, Arc<Account>>,
+    /// The CloudHSM clusters that exist.
+    pub clusters: BTreeSet<String>,
+}
+
+impl Principals {
+    /// These principals together with those that IAM has created in a region.
+    pub fn known<'a>(&'a self, region: &'a Region) -> Known<'a> {
+        Known {
+            accounts: region.accounts(),
+            directory: &self.directory,
+            seeded: &self.accounts,
+            clusters: &self.clusters,
+        }
+    }
+}
+
+/// Who may call, and how fast.
+#[derive(Clone)]
+pub struct Access {
+    /// How callers prove who they are.
+    pub authentication: Authentication,
+    /// Users and roles that the seed lists.
+    pub principals: Arc<Principals>,
+    /// Who calls too fast; nobody when left out.
+    pub throttle: Option<Arc<Throttle>>,
+}
+
+impl Access {
+    /// Do callers have to prove who they are?
+    pub fn is_enforced(&self) -> bool {
+        matches!(self.authentication, Authentication::Enforced { .. })
+    }
+
+    /// From a seed file, which is given back for the rest of it, and a factor of
+    /// AWS's request quotas.
+    ///
+    /// # Errors
+    /// The file cannot be read or is wrong, or the factor is not more than 0.
+    pub fn read(
+        seed_file: Option<&Path>,
+        placement: &Placement<'_>,
+        throttle: Option<f64>,
+    ) -> anyhow::Result<(Access, Option<Seed>)> {
+        let seed = seed_file.map(|it| read_seed(it, placement)).transpose()?;
+        Ok((Access::of(seed.as_ref(), throttle)?, seed))
+    }
+
+    /// The same from a seed that was read before.
+    ///
+    /// # Errors
+    /// As [`Access::read`].
+    pub fn of(seed: Option<&Seed>, throttle: Option<f64>) -> anyhow::Result<Access> {
+        if let Some(factor) = throttle {
+            ensure!(
+                factor.is_finite() && factor > 0.0,
+                "the factor for request quotas must be greater than 0, not {factor}"
+            );
+        }
+        let principals = match seed {
+            Some(seed) => Principals {
+                directory: Arc::new(seed.directory()?),
+                accounts: seed.accounts(),
+                clusters: seed.cloud_hsm_clusters.clone(),
+            },
+            None => Principals::default(),
+        };
+        let authentication = match seed.map(|seed| seed.authorization) {
+            Some(Authorization::Enforced) => Authentication::enforced(principals.directory.clone()),
+            Some(Authorization::Open) | None => Authentication::Open,
+        };
+        Ok(Access {
+            authentication,
+            principals: Arc::new(principals),
+            throttle: throttle.map(|factor| Arc::new(Throttle::new(factor))),
+        })
+    }
+}
+
+/// Reads a seed in Meridian's format or in that of local-kms.
+///
+/// # Errors
+/// The file cannot be read or is wrong.
+pub fn read_seed(file: &Path, placement: &Placement<'_>) -> anyhow::Result<Seed> {
+    let text = read_secret_text(file, SEED_FILE)?;
+    read_any_seed(&text, placement).with_context(|| format!("in the seed file {}", file.display()))
+}

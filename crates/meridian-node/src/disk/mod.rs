@@ -1,0 +1,4 @@
+//! Data directories: durable file creation, and the files that say whose data they hold.
+
+pub mod durable;
+pub mod ownership;

@@ -1,0 +1,48 @@
+//! The time of the regions over plain HTTP. Both routes answer `{"regions": [{"region", "now"}]}`.
+//!
+//! * `GET /clock`
+//! * `POST /clock/advance` with `{"seconds": 60}`, and optionally `"region"`
+
+use axum::extract::State;
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use meridian_api::AdminError;
+use meridian_proto::proto_json::to_json;
+use meridian_proto::v1::chaos_server::Chaos as _;
+use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest};
+use serde::Deserialize;
+use serde_json::Value;
+use tonic::Request;
+
+use crate::admin::chaos_service::ChaosService;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Advance {
+    seconds: u64,
+    region: Option<String>,
+}
+
+pub fn router(chaos: ChaosService) -> Router {
+    Router::new()
+        .route("/clock", get(show))
+        .route("/clock/advance", post(advance))
+        .with_state(chaos)
+}
+
+async fn show(State(chaos): State<ChaosService>) -> Result<Json<Value>, AdminError> {
+    let times = chaos.get_clock(Request::new(GetClockRequest {})).await?;
+    Ok(Json(to_json("GetClockResponse", times.get_ref())))
+}
+
+async fn advance(
+    State(chaos): State<ChaosService>,
+    body: String,
+) -> Result<Json<Value>, AdminError> {
+    let Advance { seconds, region } = serde_json::from_str(&body).map_err(|why| {
+        AdminError::bad_request(format!(r#"expected a body like {{"seconds": 60}}: {why}"#))
+    })?;
+    let request = Request::new(AdvanceClockRequest { seconds, region });
+    let times = chaos.advance_clock(request).await?;
+    Ok(Json(to_json("AdvanceClockResponse", times.get_ref())))
+}

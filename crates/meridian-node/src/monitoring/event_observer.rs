@@ -1,0 +1,174 @@
+//! Looks at the regions, the faults and the counted requests of a process and notes what has
+//! changed. Nothing that serves a call waits for it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use meridian_api::machine_now_ms;
+use meridian_judge::history::HistoryEvent;
+use meridian_kms::{Region, RegionName};
+
+use crate::events::event::{CallSum, Event, LiveEvent};
+use crate::events::recent_events::{ClusterState, RecentEvents};
+use crate::faults::active_faults::{ActiveFaults, active};
+use crate::monitoring::metrics::Metrics;
+use crate::peers::directory::Directory;
+use crate::routing::all_regions::AllRegions;
+
+/// How often to look while somebody follows the events, and else.
+const PAUSE: [Duration; 2] = [Duration::from_millis(20), Duration::from_millis(100)];
+
+/// Time whose calls make one sum.
+const SUM_LENGTH_MS: i64 = 1_000;
+
+/// Changes of keys between two looks that are told one by one.
+const CHANGES_MAX: usize = 200;
+
+/// What is observed, and where the changes go.
+pub struct EventObserver {
+    pub events: Arc<RecentEvents>,
+    pub directory: Arc<Directory>,
+    pub regions: Arc<AllRegions>,
+    pub faults: ActiveFaults,
+    pub metrics: Metrics,
+}
+
+/// Notes everything until it is dropped.
+pub async fn observe(observer: EventObserver) {
+    let events = &observer.events;
+    let mut now = ClusterState::default();
+    let mut calls = CallCounts::default();
+    let mut refresh_requests = events.refresh_requests();
+    loop {
+        let requests = *refresh_requests.borrow_and_update();
+        let next = current_state(&observer, &now);
+        if !now.regions.is_empty()
+            && next.names().starts_with(&now.names())
+            && let Some(mut changes) = changes(&now, &next, events.now_ms(), &observer)
+        {
+            changes.extend(calls.since_last(&observer.metrics, &next, events.now_ms()));
+            events.add(changes, &next);
+        } else {
+            events.begin_anew(next.clone());
+        }
+        events.refreshed(requests);
+        now = next;
+        let [busy, calm] = PAUSE;
+        let pause = if events.is_followed() { busy } else { calm };
+        let _ = tokio::time::timeout(pause, refresh_requests.changed()).await;
+    }
+}
+
+/// How everything is, where `before` was the last answer.
+fn current_state(observer: &EventObserver, before: &ClusterState) -> ClusterState {
+    let here = observer.regions.here();
+    let seen: BTreeMap<_, _> = before.regions.iter().cloned().collect();
+    let regions = observer.directory.names().into_iter().map(|name| {
+        let before = seen.get(&name).cloned().flatten();
+        let picked = here.get(&name).and_then(|it| it.pick());
+        let newest = picked.map(|kms| kms.node().view.applied());
+        // Another node may not have heard of everything yet.
+        let is_older =
+            |newest: &Arc<Region>| before.as_ref().is_some_and(|it| it.now() > newest.now());
+        let region = newest.filter(|it| !is_older(it)).or(before);
+        (name, region)
+    });
+    ClusterState {
+        regions: regions.collect(),
+        faults: match observer.faults.is_calm() {
+            true => BTreeMap::new(),
+            false => active(&observer.faults.current(), machine_now_ms()),
+        },
+    }
+}
+
+/// What has changed; none if it is too much.
+fn changes(
+    before: &ClusterState,
+    after: &ClusterState,
+    at_ms: i64,
+    observer: &EventObserver,
+) -> Option<Vec<Event>> {
+    let mut changes = Vec::new();
+    for (place, (name, new)) in after.regions.iter().enumerate() {
+        let old = before.regions.get(place).and_then(|(_, it)| it.clone());
+        let Some(new) = new else { continue };
+        let is_same = old.as_ref().is_some_and(|old| Arc::ptr_eq(old, new));
+        if is_same {
+            continue;
+        }
+        let empty = || Arc::new(Region::new(name.clone()));
+        let old = old.unwrap_or_else(empty);
+        let difference = new.difference(&old);
+        if difference.changed.len() + difference.gone.len() > CHANGES_MAX {
+            return None;
+        }
+        changes.extend(HistoryEvent::of_commit(at_ms, place, &old, new));
+    }
+    for (id, fault) in &before.faults {
+        if after.faults.get(id) != Some(fault) {
+            let (id, struck) = (id.clone(), observer.faults.strikes(id));
+            changes.push(HistoryEvent::FaultEnded { at_ms, id, struck });
+        }
+    }
+    let regions = after.names();
+    for (id, fault) in &after.faults {
+        if before.faults.get(id) != Some(fault) {
+            let began = HistoryEvent::fault_began(at_ms, fault, fault.details(), &regions);
+            changes.push(began);
+        }
+    }
+    let added = regions.into_iter().skip(before.regions.len());
+    let added = added.map(|name| LiveEvent::RegionAdded { at_ms, name }.into());
+    Some(added.chain(changes.into_iter().map(Event::from)).collect())
+}
+
+/// How many calls have ended in which way until the last sum.
+#[derive(Default)]
+struct CallCounts {
+    at_ms: i64,
+    counts: BTreeMap<(RegionName, &'static str, &'static str), u64>,
+}
+
+impl CallCounts {
+    /// The calls since the last sum, if it is time for the next one and there were any.
+    fn since_last(&mut self, metrics: &Metrics, now: &ClusterState, at_ms: i64) -> Option<Event> {
+        // Sums that begin a little later each time would leave a second without calls now and then.
+        let at_ms = at_ms - at_ms % SUM_LENGTH_MS;
+        let lasted_ms = at_ms - self.at_ms;
+        if lasted_ms < SUM_LENGTH_MS {
+            return None;
+        }
+        self.at_ms = at_ms;
+        let places: BTreeMap<_, _> = now.names().into_iter().zip(0..).collect();
+        let mut sums = Vec::new();
+        for (region, operation, outcome, total) in metrics.request_counts() {
+            let Some((name, place)) = places.get_key_value(region.as_str()) else {
+                continue;
+            };
+            let counted = self
+                .counts
+                .entry((name.clone(), operation, outcome))
+                .or_default();
+            let count = total - std::mem::replace(counted, total);
+            if count > 0 {
+                sums.push(CallSum {
+                    region: *place,
+                    operation,
+                    outcome,
+                    count,
+                });
+            }
+        }
+        sums.sort_unstable();
+        (!sums.is_empty()).then(|| {
+            let calls = LiveEvent::Calls {
+                at_ms,
+                lasted_ms,
+                sums,
+            };
+            calls.into()
+        })
+    }
+}

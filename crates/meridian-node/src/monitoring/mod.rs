@@ -1,0 +1,7 @@
+//! Metrics, and the sources of the console's events.
+
+pub mod event_observer;
+pub mod metrics;
+pub mod remote_events;
+pub mod request_metrics;
+pub mod request_observer;

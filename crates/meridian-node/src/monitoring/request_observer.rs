@@ -1,0 +1,56 @@
+//! Passes each finished request to the metrics, the console's events and the request log.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use meridian_api::{Observer, RefusedCall, RequestRecord};
+
+use crate::events::event::LiveEvent;
+use crate::events::recent_events::RecentEvents;
+use crate::monitoring::metrics::Metrics;
+use crate::requests::log::RequestLog;
+
+pub struct RequestObserver {
+    pub metrics: Metrics,
+    pub events: Arc<RecentEvents>,
+    pub requests: Arc<RequestLog>,
+}
+
+impl Observer for RequestObserver {
+    fn finished(
+        &self,
+        region: &str,
+        operation: &'static str,
+        outcome: &'static str,
+        elapsed: Duration,
+    ) {
+        self.metrics.finished(region, operation, outcome, elapsed);
+    }
+
+    fn refused(&self, call: &RefusedCall<'_>) {
+        self.events.refused(|at_ms, now| {
+            let mut regions = now.regions.iter();
+            Some(LiveEvent::Refused {
+                at_ms,
+                region: regions.position(|(it, _)| it.as_str() == call.region)?,
+                operation: call.operation,
+                key_id: call.key_id.map(str::to_owned),
+                code: call.code,
+                message: call.message.to_owned(),
+                reason: call.reason.cloned(),
+            })
+        });
+    }
+
+    fn samples(&self, started: Instant) -> bool {
+        self.requests.samples(started)
+    }
+
+    fn samples_failure(&self) -> bool {
+        self.requests.samples_failure()
+    }
+
+    fn log(&self, record: RequestRecord) {
+        self.requests.add(record);
+    }
+}

@@ -1,0 +1,190 @@
+//! Forwards a client's call to a region whose nodes are in other processes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use futures::stream::{BoxStream, FuturesUnordered};
+use futures::{FutureExt, StreamExt};
+use meridian_api::{CallError, Kms};
+use meridian_kms::iam::{IamError, QueryRequest};
+use meridian_kms::{Caller, RegionName, Request, Response};
+use meridian_proto::node::v1::{ForwardRequest, ForwardResponse, StatusRequest};
+use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
+use meridian_serving::time_limits;
+use prost::Message as _;
+use tokio::time::Instant;
+
+use crate::peers::directory::Directory;
+use crate::peers::forwarded::{
+    WATCH_KEY_SET, decode, decode_query, decode_watched, is_refused, message, query_message,
+};
+use crate::peers::network::never_sent;
+
+/// How long to wait for a node before another one is asked.
+const ASK_NEXT: Duration = Duration::from_millis(500);
+
+/// The KMS API of a region that is served by other processes.
+pub struct RemoteKms {
+    pub region: RegionName,
+    /// Where its nodes are.
+    pub directory: Arc<Directory>,
+}
+
+impl Kms for RemoteKms {
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        async move {
+            let operation = request.operation();
+            let encoded = request.encode_proto();
+            let message = message(&self.region, &caller, operation.name(), encoded, false);
+            let answer = match operation.is_write() {
+                true => self.ask_once(message).await?,
+                false => self.ask_any(message).await?,
+            };
+            decode(operation, answer.result)
+        }
+        .boxed()
+    }
+
+    fn query(
+        &self,
+        caller: Caller,
+        request: QueryRequest,
+    ) -> BoxFuture<'_, Result<String, IamError>> {
+        async move {
+            let message = query_message(&self.region, &caller, &request, false);
+            match self.ask_once(message).await {
+                Ok(answer) => decode_query(answer.result),
+                Err(error) => Err(IamError::unavailable(error.message().unwrap_or_default())),
+            }
+        }
+        .boxed()
+    }
+
+    fn watch_key_set(
+        &self,
+        caller: Caller,
+        key_id: String,
+    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
+        let (directory, region) = (self.directory.clone(), self.region.clone());
+        let opened = async move {
+            let request = WatchKeySetRequest {
+                key_id: Some(key_id),
+            }
+            .encode_to_vec();
+            let message = message(&region, &caller, WATCH_KEY_SET, request, false);
+            for address in directory.to_ask(&region) {
+                let Ok(mut client) = directory.client(&address) else {
+                    continue;
+                };
+                if let Ok(stream) = client.forward_watch(message.clone()).await {
+                    return stream.into_inner().map(decode_watched).boxed();
+                }
+            }
+            futures::stream::once(async { Err(CallError::NoLeader) }).boxed()
+        };
+        futures::stream::once(opened).flatten().boxed()
+    }
+}
+
+impl RemoteKms {
+    /// Sends a call that may have its effect only once: to the first node that shows that it does
+    /// not hang. While nodes are started again, or have much to do, it may take some time until one
+    /// does; where there are none, nobody waits.
+    async fn ask_once(&self, message: ForwardRequest) -> Result<ForwardResponse, CallError> {
+        let deadline = Instant::now() + time_limits::LEADER;
+        loop {
+            let (mut last, mut is_off) = (CallError::NoLeader, true);
+            for address in self.directory.to_ask(&self.region) {
+                if let Err(silence) = self.sign_of_life(&address).await {
+                    is_off &= never_sent(&silence);
+                    continue;
+                }
+                is_off = false;
+                match send(&self.directory, &address, message.clone()).await {
+                    // The call did not reach this node, so the next one can be asked.
+                    Err(error) if error.is_definite() => last = error,
+                    Ok(answer) if is_refused(&answer) => {}
+                    answer => return answer,
+                }
+            }
+            if is_off || Instant::now() > deadline {
+                return Err(last);
+            }
+            tokio::time::sleep(time_limits::LOOK_AGAIN).await;
+        }
+    }
+
+    /// Asks a node whether it hangs, unless it has just answered.
+    async fn sign_of_life(&self, address: &str) -> Result<(), tonic::Status> {
+        let health = &self.directory.peer_health;
+        if health.is_fresh(address) {
+            return Ok(());
+        }
+        let asked = async {
+            let mut client = self.directory.client(address)?;
+            client.status(StatusRequest {}).await
+        };
+        let answer = tokio::time::timeout(ASK_NEXT, asked).await;
+        let answer = answer.unwrap_or_else(|late| Err(tonic::Status::from_error(late.into())));
+        match &answer {
+            Ok(_) => health.answered(address),
+            Err(_) => health.failed(address),
+        }
+        answer.map(drop)
+    }
+
+    /// Sends a call that changes nothing, and takes the first answer. If a node takes long, the next
+    /// one is asked, too.
+    async fn ask_any(&self, message: ForwardRequest) -> Result<ForwardResponse, CallError> {
+        let mut next = self.directory.to_ask(&self.region).into_iter();
+        let mut asked = FuturesUnordered::new();
+        let mut last = CallError::NoLeader;
+        loop {
+            let patience = match next.next() {
+                Some(address) => {
+                    let message = message.clone();
+                    asked.push(async move { send(&self.directory, &address, message).await });
+                    ASK_NEXT
+                }
+                None => time_limits::FORWARDED,
+            };
+            match tokio::time::timeout(patience, asked.next()).await {
+                Ok(Some(Ok(answer))) if is_refused(&answer) => {}
+                Ok(Some(Ok(answer))) => return Ok(answer),
+                Ok(Some(Err(error))) => last = error,
+                Ok(None) => return Err(last),
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+/// Sends a call to one node.
+pub async fn send(
+    directory: &Directory,
+    address: &str,
+    message: ForwardRequest,
+) -> Result<ForwardResponse, CallError> {
+    let unavailable = |status: &tonic::Status| CallError::Unavailable {
+        definite: never_sent(status),
+        message: format!("{address}: {}", status.message()),
+    };
+    let mut client = directory
+        .client(address)
+        .map_err(|status| unavailable(&status))?;
+    let to_leader = message.to_leader;
+    let answer = tokio::time::timeout(time_limits::FORWARDED, client.forward(message)).await;
+    match &answer {
+        // What any node could answer is refused by one that is about to end. Whoever went on asking
+        // it first would lose a call when it does.
+        Ok(Ok(answer)) if to_leader || !is_refused(answer.get_ref()) => {
+            directory.peer_health.answered(address);
+        }
+        _ => directory.peer_health.failed(address),
+    }
+    let answer = answer.map_err(|_| CallError::Timeout { definite: false })?;
+    answer
+        .map(tonic::Response::into_inner)
+        .map_err(|status| unavailable(&status))
+}

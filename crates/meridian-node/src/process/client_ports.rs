@@ -1,0 +1,128 @@
+//! The ports on which one node serves clients. They stay open when a reset replaces the node.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, PoisonError, RwLock};
+
+use meridian_api::{Cluster, Kms, Scope};
+use meridian_kms::RegionName;
+use meridian_kms::iam::IssuedKey;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+use crate::config::node_config::NodeConfig;
+use crate::peers::listener::{bind, serve};
+use crate::peers::remote_kms::RemoteKms;
+use crate::process::shared::Process;
+use crate::serving::kms::NodeKms;
+
+/// What a starting node gets its clients from.
+pub enum Clients {
+    /// A port that nobody serves yet.
+    Bound(TcpListener),
+    /// The ports of the node that it replaces.
+    Served(ClientPorts),
+}
+
+pub struct ClientPorts {
+    /// The address of the node's own port.
+    pub address: SocketAddr,
+    node: Arc<OneNode>,
+    servers: JoinSet<()>,
+    closing: watch::Sender<bool>,
+}
+
+impl Clients {
+    /// Sends all requests to this node from now on.
+    ///
+    /// # Errors
+    /// The address of its front door is taken.
+    pub async fn serve(
+        self,
+        process: &Process,
+        config: &NodeConfig,
+        kms: NodeKms,
+    ) -> anyhow::Result<ClientPorts> {
+        let listener = match self {
+            Clients::Bound(listener) => listener,
+            Clients::Served(ports) => {
+                *ports.node.0.write().unwrap_or_else(PoisonError::into_inner) = kms;
+                return Ok(ports);
+            }
+        };
+        let mut ports = ClientPorts {
+            address: listener.local_addr()?,
+            node: Arc::new(OneNode(RwLock::new(kms))),
+            servers: JoinSet::new(),
+            closing: watch::Sender::new(false),
+        };
+        let own: Arc<dyn Cluster> = ports.node.clone();
+        let mut served = vec![(listener, own, Scope::Region(config.region.to_string()))];
+        if let Some(address) = &config.front_door {
+            served.push((
+                bind(address).await?,
+                process.regions.clone(),
+                Scope::Cluster,
+            ));
+        }
+        for (listener, cluster, scope) in served {
+            let port = process.port(cluster, scope, config.allow_chaos);
+            let serving = serve(process.clients(listener), port, ports.closing.subscribe());
+            ports.servers.spawn(serving);
+        }
+        Ok(ports)
+    }
+}
+
+impl ClientPorts {
+    /// Accepts no more connections.
+    pub fn begin_closing(&self) {
+        self.closing.send_replace(true);
+    }
+
+    /// Waits until the requests under way are answered, after `begin_closing`.
+    pub async fn drained(&mut self) {
+        while self.servers.join_next().await.is_some() {}
+    }
+
+    /// Closes the ports and their connections at once.
+    pub async fn close(&mut self) {
+        self.servers.shutdown().await;
+    }
+}
+
+/// Every request to a node's own port goes to that node.
+struct OneNode(RwLock<NodeKms>);
+
+impl OneNode {
+    fn kms(&self) -> NodeKms {
+        let kms = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        kms.clone()
+    }
+}
+
+impl Cluster for OneNode {
+    fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)> {
+        let kms = self.kms();
+        let own = kms.node().region.clone();
+        (name == own.as_str()).then(|| (own, Arc::new(kms) as _))
+    }
+
+    fn regions(&self) -> Vec<String> {
+        vec![self.kms().node().region.to_string()]
+    }
+
+    fn home(&self) -> Option<Arc<dyn Kms>> {
+        let kms = self.kms();
+        let directory = kms.node().directory.clone();
+        let region = directory.home().clone();
+        Some(match region == kms.node().region {
+            true => Arc::new(kms),
+            false => Arc::new(RemoteKms { region, directory }),
+        })
+    }
+
+    fn holder(&self, _: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {
+        self.kms().holder(id, token)
+    }
+}

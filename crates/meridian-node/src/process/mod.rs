@@ -1,0 +1,11 @@
+//! Assembles, starts and supervises the nodes of one process.
+
+pub mod client_ports;
+pub mod node;
+pub mod node_faults;
+pub mod peer_server;
+pub mod resource_limits;
+pub mod routes;
+pub mod shared;
+pub mod state_machine;
+pub mod supervisor;

@@ -1,0 +1,56 @@
+//! Waits for the faults that stop a node, start it again or delay its start.
+
+use std::time::Duration;
+
+use meridian_chaos::Faults;
+
+use crate::process::node::RunningNode;
+
+impl RunningNode {
+    /// Waits until a fault wants this node dead.
+    pub async fn crashed(&self) {
+        self.wait_until_down(true).await;
+    }
+
+    /// Waits until no fault wants this node dead any more. Nobody can tell a process of its faults
+    /// while its only node is stopped: it asks the other processes.
+    pub async fn revived(&self) {
+        const PAUSE: Duration = Duration::from_millis(200);
+        let asking = async {
+            loop {
+                self.process.chaos(true).fetch_from_peers().await;
+                tokio::time::sleep(PAUSE).await;
+            }
+        };
+        tokio::select! {
+            () = self.wait_until_down(false) => {}
+            () = asking => {}
+        }
+    }
+
+    /// Is its disk gone with it?
+    pub fn is_replaced(&self) -> bool {
+        let node = self.kms().node();
+        let condition = node.faults.condition(node.region.as_str(), node.id);
+        condition.replaced
+    }
+
+    /// Waits as long as a fault delays the start.
+    pub async fn start_delayed(&self) {
+        let node = self.kms().node();
+        let (region, id) = (node.region.as_str(), node.id);
+        let delay_ms = node.faults.condition(region, id).start_delay_ms;
+        let healed = |set: &Faults, now| set.condition(region, id, now).start_delay_ms == 0;
+        tokio::select! {
+            () = node.faults.until(healed) => {}
+            () = tokio::time::sleep(Duration::from_millis(delay_ms)) => {}
+        }
+    }
+
+    async fn wait_until_down(&self, wanted: bool) {
+        let node = self.kms().node();
+        let (region, id) = (node.region.as_str(), node.id);
+        let is_down = |set: &Faults, now| set.condition(region, id, now).down == wanted;
+        self.process.faults.until(is_down).await;
+    }
+}

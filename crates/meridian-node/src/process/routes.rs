@@ -1,0 +1,135 @@
+//! What a port for clients serves: the KMS API on both wires, faults, time, status and audit.
+
+use std::sync::Arc;
+
+use meridian_api::{Administration, Arrivals, Cluster, Front, FrontOptions, Port, Scope};
+use meridian_emulators::localstack::custom_key;
+use meridian_proto::v1::audit_log_server::AuditLogServer;
+use meridian_proto::v1::chaos_server::ChaosServer;
+use tokio::net::TcpListener;
+
+use crate::admin::chaos_service::ChaosService;
+use crate::admin::permissions;
+use crate::audit::audit_service::AuditService;
+use crate::http::chaos::ChaosPages;
+use crate::http::emulator_backend::EmulatorBackend;
+use crate::http::events::EventStream;
+use crate::http::requests::RequestRoutes;
+use crate::http::status::StatusPages;
+use crate::http::{clock, console, lifecycle, replays};
+use crate::monitoring::remote_events::RemoteEvents;
+use crate::monitoring::request_observer::RequestObserver;
+use crate::process::shared::Process;
+
+impl Process {
+    /// Everything that one port for clients serves.
+    pub fn port(&self, cluster: Arc<dyn Cluster>, scope: Scope, allow_chaos: bool) -> Port {
+        let chaos = self.chaos(allow_chaos);
+        let chaos_pages = ChaosPages(chaos.clone()).router();
+        let pages = StatusPages {
+            directory: self.directory.clone(),
+            metrics: self.metrics.clone(),
+            init_scripts: self.init_scripts.clone(),
+        };
+        let emulators = meridian_emulators::Routes {
+            backend: Arc::new(EmulatorBackend {
+                chaos: chaos.clone(),
+                status: pages.clone(),
+                lifecycle: self.lifecycle.clone(),
+            }),
+            others: self.others.clone(),
+            init_scripts: self.init_scripts.clone(),
+            chaos_rules: self.chaos_rules.clone(),
+        };
+        let events = EventStream {
+            here: self.recent_events.clone(),
+            remote: RemoteEvents {
+                directory: self.directory.clone(),
+                regions: self.regions.clone(),
+            },
+            is_open: !self.access.is_enforced(),
+        };
+        let requests = RequestRoutes {
+            log: self.request_log.clone(),
+            directory: self.directory.clone(),
+            regions: self.regions.clone(),
+            is_open: !self.access.is_enforced(),
+        };
+        let audit = AuditService {
+            log: self.audit.clone(),
+        };
+        let mut pages_for_all = pages
+            .for_monitoring()
+            .merge(emulators.for_monitoring())
+            .merge(console::routes());
+        let add_fault = {
+            let chaos = chaos.clone();
+            axum::routing::post(move |request| chaos.serve_add_fault(request))
+        };
+        let routes = pages
+            .for_clients()
+            .merge(chaos_pages)
+            .merge(emulators.for_administration())
+            .merge(clock::router(chaos.clone()))
+            .merge(lifecycle::router(
+                self.lifecycle.clone(),
+                self.others.clone(),
+            ))
+            .merge(events.router())
+            .merge(requests.router())
+            .route("/meridian.v1.Chaos/AddFault", add_fault)
+            .route_service("/meridian.v1.Chaos/{*method}", ChaosServer::new(chaos))
+            .route_service(
+                "/meridian.v1.AuditLog/{*method}",
+                AuditLogServer::new(audit),
+            );
+        let routes = match &self.replays {
+            Some(library) => {
+                pages_for_all = pages_for_all.merge(replays::for_all(library.clone()));
+                routes.merge(replays::for_administration(library.clone()))
+            }
+            None => routes,
+        };
+        let administration = Administration {
+            routes,
+            find: permissions::find,
+            judge: permissions::judge(self.regions.clone(), self.access.principals.clone()),
+        };
+        Front {
+            cluster,
+            scope,
+            authentication: self.access.authentication.clone(),
+            throttle: self.access.throttle.clone(),
+            observer: Arc::new(RequestObserver {
+                metrics: self.metrics.clone(),
+                events: self.recent_events.clone(),
+                requests: self.request_log.clone(),
+            }),
+            auditor: self.audit.clone().map(|it| it as _),
+            is_recorded: self.recorder().is_some(),
+            options: FrontOptions {
+                default_account: self.default_account,
+                accepts_unsigned: true,
+                without_secrets: custom_key::without_material,
+            },
+        }
+        .port(administration, pages_for_all)
+        .with_others(self.others.clone())
+    }
+
+    /// Faults and time for the whole cluster.
+    pub fn chaos(&self, allowed: bool) -> ChaosService {
+        ChaosService {
+            directory: self.directory.clone(),
+            regions: self.regions.clone(),
+            faults: self.faults.clone(),
+            allowed,
+            generation: self.generation.clone(),
+        }
+    }
+
+    pub fn clients(&self, listener: TcpListener) -> Arrivals {
+        let (crowd, tls) = (self.crowd.clone(), self.tls.clone());
+        meridian_api::clients(listener, crowd, tls)
+    }
+}

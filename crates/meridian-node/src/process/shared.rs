@@ -1,0 +1,220 @@
+//! What the nodes of one process share, made in one place.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use meridian_api::{Crowd, OtherServices};
+use meridian_emulators::local_kms::Placement;
+use meridian_emulators::localstack::{ChaosRules, InitScripts};
+use meridian_kms::{AccountId, RegionName};
+use meridian_raft::StateStore;
+use meridian_scenario::seed::Seed;
+use meridian_tls::ServerTls;
+
+use crate::admin::cluster_control::LifecycleSlot;
+use crate::audit::audit_log::{AuditFiles, AuditLog};
+use crate::config::access::Access;
+use crate::config::node_config::NodeConfig;
+use crate::events::recent_events::RecentEvents;
+use crate::faults::active_faults::ActiveFaults;
+use crate::http::replays::Replays;
+use crate::monitoring::metrics::Metrics;
+use crate::peers::directory::Directory;
+use crate::peers::network::Network;
+use crate::process::resource_limits;
+use crate::recorder::Recorder;
+use crate::requests::log::RequestLog;
+use crate::routing::all_regions::AllRegions;
+use crate::routing::generation::CurrentGeneration;
+use crate::secrets::cluster_secrets::ClusterSecrets;
+use crate::secrets::key_files::create_private_dir;
+use crate::seeding::progress::Seeding;
+use crate::serving::blocking_pool::BlockingPool;
+use crate::serving::wrapping_keys::WrappingKeys;
+use crate::snapshot::Snapshot;
+use crate::state::region_states::States;
+use crate::topology::addresses::RegionAddresses;
+
+#[derive(Clone)]
+pub struct Process {
+    /// Where every node of the cluster is.
+    pub directory: Arc<Directory>,
+    /// All regions, as a front door of this process sees them.
+    pub regions: Arc<AllRegions>,
+    /// The secrets of its regions.
+    pub secrets: Arc<ClusterSecrets>,
+    /// Wrapping keys made ahead.
+    pub wrapping_keys: Arc<WrappingKeys>,
+    /// Planning that takes long, of all nodes together.
+    pub blocking_pool: BlockingPool,
+    /// Its clients.
+    pub crowd: Crowd,
+    pub metrics: Metrics,
+    /// The faults that the nodes obey.
+    pub faults: ActiveFaults,
+    /// Those that came as rules of LocalStack's chaos API.
+    pub chaos_rules: Arc<ChaosRules>,
+    /// What has happened lately.
+    pub recent_events: Arc<RecentEvents>,
+    /// The most recent requests of clients.
+    pub request_log: Arc<RequestLog>,
+    /// What a reset replaces.
+    pub generation: CurrentGeneration,
+    /// Resets and saves the cluster, if all of it is in this process.
+    pub lifecycle: LifecycleSlot,
+    /// Who may call, and how fast.
+    pub access: Access,
+    /// The audit log, if one is kept.
+    pub audit: Option<Arc<AuditLog>>,
+    /// The keys that the cluster begins with.
+    pub seeding: Arc<Seeding>,
+    /// Where the states of nodes are kept that have directories.
+    pub state_store: Option<StateStore>,
+    /// For clients that want to be encrypted.
+    pub tls: Option<ServerTls>,
+    /// Get what is not for KMS.
+    pub others: Option<OtherServices>,
+    /// The account of callers whose credentials name none.
+    pub default_account: AccountId,
+    /// The scripts that the program runs once the cluster is ready.
+    pub init_scripts: Arc<InitScripts>,
+    /// Real troubles to play.
+    pub replays: Option<Arc<dyn Replays>>,
+}
+
+/// Nobody has said that other machines may call, and nobody would ask them who they are.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "{0} is reachable from other hosts without authentication, which exposes every key and fault injection"
+)]
+pub struct OpenToAnybody(pub String);
+
+/// What the configurations of its nodes do not say about a process.
+pub struct ProcessSettings {
+    /// Every region of the cluster, in the order in which they are listed.
+    pub regions: Vec<RegionAddresses>,
+    /// How their nodes reach each other.
+    pub network: Arc<Network>,
+    /// The secrets of its regions.
+    pub secrets: ClusterSecrets,
+    /// The seed file of its nodes, if it has been read already.
+    pub seed: Option<Seed>,
+    /// Where to keep the states of its nodes; nowhere when left out.
+    pub states_dir: Option<PathBuf>,
+    /// Where to write the history of a cluster that is all in this process.
+    pub record: Option<PathBuf>,
+    /// For clients that want to be encrypted.
+    pub tls: Option<ServerTls>,
+    /// Get what is not for KMS.
+    pub others: Option<OtherServices>,
+    /// The account of callers whose credentials name none.
+    pub default_account: AccountId,
+    /// The scripts that the program runs once the cluster is ready.
+    pub init_scripts: Arc<InitScripts>,
+    /// Real troubles to play.
+    pub replays: Option<Arc<dyn Replays>>,
+}
+
+impl Process {
+    /// For nodes whose configurations agree on everything but their places.
+    ///
+    /// # Errors
+    /// A file cannot be read or written.
+    pub fn new(nodes: &[NodeConfig], mut settings: ProcessSettings) -> anyhow::Result<Process> {
+        let node = nodes.first().context("a process needs at least one node")?;
+        let placement = Placement {
+            account: settings.default_account,
+            region: settings
+                .regions
+                .first()
+                .map_or(&node.region, |it| &it.region),
+        };
+        let (access, seed) = match settings.seed.take() {
+            Some(seed) => (Access::of(Some(&seed), node.throttle)?, Some(seed)),
+            None => Access::read(node.seed_file.as_deref(), &placement, node.throttle)?,
+        };
+        if !node.public && !access.is_enforced() {
+            let open = nodes.iter().find_map(NodeConfig::reachable_port);
+            if let Some(address) = open {
+                return Err(OpenToAnybody(address.to_owned()).into());
+            }
+        }
+        for directory in nodes.iter().filter_map(|node| node.data_dir.as_deref()) {
+            create_private_dir(directory)?;
+        }
+        let recorder = recorder(node, &settings)?;
+        let directory = Arc::new(Directory::new(settings.regions, settings.network));
+        let generation = CurrentGeneration::new(&directory, recorder);
+        let faults = ActiveFaults::default();
+        let crowd = resource_limits::crowd();
+        resource_limits::no_core_dumps();
+        let wrapping_keys = Arc::<WrappingKeys>::default();
+        Ok(Process {
+            regions: Arc::new(AllRegions::new(directory.clone(), nodes, &generation)),
+            directory,
+            secrets: Arc::new(settings.secrets),
+            metrics: Metrics::new(faults.clone(), crowd.clone(), &wrapping_keys),
+            wrapping_keys,
+            blocking_pool: BlockingPool::new(),
+            crowd,
+            request_log: Arc::new(RequestLog::new(faults.clone())),
+            faults,
+            chaos_rules: Arc::default(),
+            recent_events: Arc::default(),
+            generation,
+            lifecycle: Arc::default(),
+            access,
+            audit: AuditLog::open(&AuditFiles {
+                records: node.audit_file.clone(),
+                events: node.events_file.clone(),
+            })?,
+            seeding: Seeding::new(seed, nodes.iter().map(|node| node.region.clone())),
+            state_store: settings
+                .states_dir
+                .as_deref()
+                .map(StateStore::open)
+                .transpose()?,
+            tls: settings.tls,
+            others: settings.others,
+            default_account: settings.default_account,
+            init_scripts: settings.init_scripts,
+            replays: settings.replays,
+        })
+    }
+
+    /// The recorder of the current generation, if a history is written.
+    pub fn recorder(&self) -> Option<Arc<Recorder>> {
+        self.generation.get().recorder
+    }
+
+    /// A snapshot of these states, without secrets.
+    pub fn sealed_snapshot(&self, states: &States) -> Snapshot {
+        let is_enforced = self.access.is_enforced();
+        Snapshot::sealed(self.directory.names(), states, &self.secrets, is_enforced)
+    }
+
+    /// Whether it has all nodes of a region, which then end with it.
+    pub fn is_whole(&self, region: &RegionName) -> bool {
+        let nodes = self.directory.nodes(region);
+        nodes.iter().all(|node| self.regions.has(region, node.id))
+    }
+}
+
+/// The history of a whole cluster, or one node's part of it, if it is to be written.
+fn recorder(node: &NodeConfig, settings: &ProcessSettings) -> anyhow::Result<Option<Recorder>> {
+    let regions = settings.regions.iter().map(|places| places.region.clone());
+    let regions = &regions.collect::<Vec<_>>();
+    let (path, recorder) = match (&settings.record, &node.record_dir) {
+        (Some(file), _) => (file, Recorder::create(file, regions)),
+        (None, Some(directory)) => {
+            let place = (&node.region, node.node_id);
+            let secret = settings.secrets.cluster();
+            let part = Recorder::create_part(directory, regions, place, &secret);
+            (directory, part)
+        }
+        (None, None) => return Ok(None),
+    };
+    let recorder = recorder.with_context(|| format!("writing {}", path.display()))?;
+    Ok(Some(recorder))
+}

@@ -1,0 +1,129 @@
+//! The state machine of the Raft log: decodes each entry, applies it to the region, and publishes
+//! the new state.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use meridian_compat::log_entry;
+use meridian_kms::{CommitResult, Region};
+use meridian_raft::{Machine, Record, State};
+use tokio::sync::watch;
+
+use crate::audit::audit_log::AuditLog;
+use crate::recorder::Recorder;
+use crate::routing::generation::Generation;
+use crate::state::region_states::RegionStates;
+
+/// Applies committed entries and publishes each new value of the region.
+pub struct RegionMachine {
+    region: Region,
+    view: watch::Sender<Arc<Region>>,
+    states: Arc<RegionStates>,
+    recorder: Option<(Arc<Recorder>, usize)>,
+    audit: Option<Arc<AuditLog>>,
+}
+
+impl RegionMachine {
+    /// Starts with an empty region, which the log or a snapshot brings up to date. The receiver
+    /// gets every new state.
+    pub fn new(
+        region: Region,
+        generation: &Generation,
+        audit: Option<Arc<AuditLog>>,
+    ) -> (RegionMachine, watch::Receiver<Arc<Region>>) {
+        let (view, published) = watch::channel(Arc::new(region.clone()));
+        generation.states.add(&published.borrow());
+        let recorder = generation.recorder.clone().map(|recorder| {
+            let place = recorder.place(region.name());
+            (recorder, place)
+        });
+        let machine = RegionMachine {
+            region,
+            view,
+            states: generation.states.clone(),
+            recorder,
+            audit,
+        };
+        (machine, published)
+    }
+
+    fn publish(&self) {
+        let region = Arc::new(self.region.clone());
+        self.states.update(&region);
+        self.view.send_replace(region);
+    }
+}
+
+impl Machine for RegionMachine {
+    type Outcome = CommitResult;
+    type State = RegionState;
+
+    fn apply(&mut self, entries: Vec<(u64, Bytes)>) -> Vec<CommitResult> {
+        let incarnation = self.region.position().incarnation;
+        let apply = |(index, bytes): (u64, Bytes)| {
+            // Without this committed entry the node would disagree with the others, so it has to
+            // stop.
+            let apply_to = |region: &mut Region| {
+                log_entry::apply(region, &bytes)
+                    .unwrap_or_else(|error| panic!("log entry {index} cannot be read: {error}"))
+            };
+            if self.recorder.is_none() && self.audit.is_none() {
+                return apply_to(&mut self.region);
+            }
+            let before = self.region.clone();
+            let outcome = apply_to(&mut self.region);
+            let step = (&before, &self.region);
+            if let Some((recorder, place)) = &self.recorder {
+                recorder.applied(*place, index, &bytes, step, &outcome);
+            }
+            if let Some(audit) = &self.audit {
+                audit.applied(index, &before, &self.region);
+            }
+            outcome
+        };
+        let outcomes = entries.into_iter().map(apply).collect();
+        if self.region.position().incarnation > incarnation {
+            warn_of_put_back(&self.region);
+        }
+        self.publish();
+        outcomes
+    }
+
+    fn state(&self) -> RegionState {
+        RegionState(self.region.clone())
+    }
+
+    fn restore(&mut self, state: &RegionState) {
+        self.region = state.0.clone();
+        self.publish();
+    }
+}
+
+/// Says what has happened, and what the user has to do about it.
+fn warn_of_put_back(region: &Region) {
+    tracing::warn!(
+        region = %region.name(),
+        "this region was restored to an earlier state, for example from a backup: other regions \
+         have changes that it lacks. It is recovering its multi-Region keys from them, and is not \
+         the primary region of any until all regions have responded. Lost imported key material \
+         shows as PENDING_IMPORT and must be imported again. All other data stays as restored"
+    );
+}
+
+/// A region at one moment.
+pub struct RegionState(pub Region);
+
+impl State for RegionState {
+    fn changed_records(
+        &self,
+        earlier: Option<&Self>,
+        each: &mut dyn FnMut(Vec<u8>, Option<Vec<u8>>),
+    ) {
+        self.0.changed_records(earlier.map(|it| &it.0), each);
+    }
+
+    fn from_records(records: &[Record]) -> anyhow::Result<Self> {
+        let region = Region::from_records(records.iter().map(|(key, value)| (key, value)))?;
+        Ok(RegionState(region))
+    }
+}

@@ -1,0 +1,174 @@
+//! Routes a request to its region: directly to a node of this process, or else to another process.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
+
+use meridian_api::{Cluster, Kms};
+use meridian_kms::RegionName;
+use meridian_kms::iam::IssuedKey;
+use meridian_raft::NodeId;
+
+use crate::config::node_config::NodeConfig;
+use crate::peers::directory::Directory;
+use crate::peers::remote_kms::RemoteKms;
+use crate::routing::generation::CurrentGeneration;
+use crate::routing::interception::{BeforeCall, InterceptedRegion};
+use crate::routing::local_region::LocalRegion;
+use crate::routing::new_region::{NewRegion, RegionStarterSlot};
+use crate::serving::kms::NodeKms;
+
+pub struct AllRegions {
+    here: RwLock<BTreeMap<RegionName, Arc<LocalRegion>>>,
+    directory: Arc<Directory>,
+    before_call: OnceLock<BeforeCall>,
+    generation: CurrentGeneration,
+    starter: RegionStarterSlot,
+}
+
+impl AllRegions {
+    /// For a process of these nodes, none of which runs yet.
+    pub fn new(
+        directory: Arc<Directory>,
+        nodes: &[NodeConfig],
+        generation: &CurrentGeneration,
+    ) -> AllRegions {
+        let all = AllRegions {
+            here: RwLock::default(),
+            directory,
+            before_call: OnceLock::new(),
+            generation: generation.clone(),
+            starter: RegionStarterSlot::default(),
+        };
+        all.add(nodes);
+        all.set_ready(true);
+        all
+    }
+
+    /// The process gets these nodes, which are all that it has of their regions. Calls to these
+    /// regions wait for [`LocalRegion::set_ready`].
+    pub fn add(&self, nodes: &[NodeConfig]) {
+        let mut added: BTreeMap<&RegionName, Vec<NodeId>> = BTreeMap::new();
+        for node in nodes {
+            added.entry(&node.region).or_default().push(node.node_id);
+        }
+        let added = added.into_iter().map(|(name, nodes)| {
+            let region = LocalRegion::new(name, &nodes, &self.generation, &self.starter);
+            (name.clone(), Arc::new(region))
+        });
+        let mut here = self.here.write().unwrap_or_else(PoisonError::into_inner);
+        here.extend(added);
+    }
+
+    /// A region that has not started is none.
+    pub fn remove(&self, name: &RegionName) {
+        let mut here = self.here.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(region) = here.remove(name) {
+            region.set_ready(true);
+        }
+    }
+
+    /// Makes calls to all regions wait, or lets them go on.
+    pub fn set_ready(&self, is_ready: bool) {
+        self.read().values().for_each(|it| it.set_ready(is_ready));
+    }
+
+    /// Waits until the cluster has its seed and no reset is under way.
+    pub async fn ready(&self) {
+        if let Some(home) = self.local(self.directory.home()) {
+            home.ready().await;
+        }
+    }
+
+    /// What starts regions on first use, if anything does.
+    pub fn starter(&self) -> &RegionStarterSlot {
+        &self.starter
+    }
+
+    /// Has this done before a region of this process gets a client's call, from now on.
+    pub fn before_each_call(&self, before: BeforeCall) {
+        let is_first = self.before_call.set(before).is_ok();
+        assert!(is_first, "a process has one interceptor");
+    }
+
+    /// The region, if it has nodes here.
+    pub fn local(&self, name: &RegionName) -> Option<Arc<LocalRegion>> {
+        self.read().get(name).cloned()
+    }
+
+    /// A node of this process that runs.
+    pub fn any_node(&self) -> Option<NodeKms> {
+        self.read().values().find_map(|it| it.pick())
+    }
+
+    /// The region where IAM writes.
+    pub fn home(&self) -> RegionName {
+        self.directory.home().clone()
+    }
+
+    /// The regions that have nodes in this process.
+    pub fn here(&self) -> BTreeMap<RegionName, Arc<LocalRegion>> {
+        self.read().clone()
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<RegionName, Arc<LocalRegion>>> {
+        self.here.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Does this process have the node?
+    pub fn has(&self, region: &RegionName, node: NodeId) -> bool {
+        let region = self.local(region);
+        region.is_some_and(|region| region.has(node))
+    }
+
+    /// A node of this process runs, or does not any more.
+    pub fn set(&self, region: &RegionName, node: NodeId, kms: Option<NodeKms>) {
+        if let Some(region) = self.local(region) {
+            region.set(node, kms);
+        }
+    }
+}
+
+impl Cluster for AllRegions {
+    fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)> {
+        if let Some((name, region)) = self.read().get_key_value(name) {
+            let region: Arc<dyn Kms> = match self.before_call.get() {
+                None => region.clone(),
+                Some(before) => Arc::new(InterceptedRegion {
+                    name: name.clone(),
+                    region: region.clone(),
+                    before: before.clone(),
+                }),
+            };
+            return Some((name.clone(), region));
+        }
+        let region: RegionName = name.parse().ok()?;
+        if self.directory.nodes(&region).is_empty() {
+            let new = NewRegion::of(name, &self.starter)?;
+            return Some((region, Arc::new(new)));
+        }
+        let kms = RemoteKms {
+            region: region.clone(),
+            directory: self.directory.clone(),
+        };
+        Some((region, Arc::new(kms)))
+    }
+
+    fn regions(&self) -> Vec<String> {
+        let names = self.directory.names();
+        names.iter().map(ToString::to_string).collect()
+    }
+
+    fn home(&self) -> Option<Arc<dyn Kms>> {
+        let (_, kms) = self.region(self.directory.home().as_str())?;
+        Some(kms)
+    }
+
+    fn holder(&self, region: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {
+        let here = self.read();
+        // Another process serves the region, or nobody does: any one here knows as much.
+        let called = here.iter().find(|(name, _)| name.as_str() == region);
+        let home = || here.get_key_value(self.directory.home());
+        let (_, region) = called.or_else(home).or_else(|| here.first_key_value())?;
+        region.pick()?.holder(id, token)
+    }
+}

@@ -1,0 +1,138 @@
+//! Lets the harness see each call of a client before and after the region serves it.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use meridian_api::{AuditContext, CallError, Kms};
+use meridian_kms::iam::{IamError, QueryRequest};
+use meridian_kms::{Caller, KeyRef, RegionName, Request, Response};
+use meridian_proto::v1::KeySetState;
+
+use crate::faults::injection::Injection;
+use crate::recorder::request_facts::key_of;
+use crate::routing::local_region::LocalRegion;
+
+/// A client's call that a region is about to get.
+#[derive(Clone, Debug)]
+pub struct ArrivingCall {
+    /// The called region.
+    pub region: RegionName,
+    /// AWS's name of an operation of KMS, STS or IAM.
+    pub operation: String,
+    /// The key that it is about, as the region finds it.
+    pub key: Option<KeyRef>,
+    /// Whether it names its key by an alias.
+    pub by_alias: bool,
+    /// The region of a new replica or a new primary.
+    pub target_region: Option<RegionName>,
+    /// What the SDKs of AWS call the request and each of its retries.
+    pub invocation: Option<String>,
+    /// The ID in the response.
+    pub request_id: String,
+}
+
+/// The key that a call created, if any, or the error code that its client gets.
+pub type CallOutcome = Result<Option<KeyRef>, String>;
+
+/// Runs before the client gets its response.
+pub type AfterCall = Box<dyn FnOnce(CallOutcome) -> BoxFuture<'static, ()> + Send>;
+
+/// What to do with one call. Calls of STS and IAM ignore the injection.
+#[derive(Default)]
+pub struct Interception {
+    pub injection: Injection,
+    pub after: Option<AfterCall>,
+}
+
+/// Runs before a region gets a call.
+pub type BeforeCall = Arc<dyn Fn(ArrivingCall) -> BoxFuture<'static, Interception> + Send + Sync>;
+
+/// A region whose calls are intercepted.
+pub struct InterceptedRegion {
+    pub name: RegionName,
+    pub region: Arc<LocalRegion>,
+    pub before: BeforeCall,
+}
+
+impl InterceptedRegion {
+    fn arriving(&self, caller: &Caller, operation: &str) -> ArrivingCall {
+        ArrivingCall {
+            region: self.name.clone(),
+            operation: operation.to_owned(),
+            key: None,
+            by_alias: false,
+            target_region: None,
+            invocation: caller.invocation.clone(),
+            request_id: caller.request_id.clone(),
+        }
+    }
+}
+
+impl Kms for InterceptedRegion {
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        let view = self.region.pick().map(|kms| kms.node().view.applied());
+        let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
+        let arriving = ArrivingCall {
+            key: view.and_then(|view| key_of(&caller, &request, &view)),
+            by_alias: request.named_keys().any(|it| it.contains("alias/")),
+            target_region: target.into_iter().flatten().find_map(|it| it.parse().ok()),
+            ..self.arriving(&caller, request.operation().name())
+        };
+        Box::pin(async move {
+            let Interception { injection, after } = (self.before)(arriving).await;
+            let account = caller.account;
+            let answer = self.region.call_with(caller, request, injection).await;
+            if let Some(after) = after {
+                let outcome = match &answer {
+                    Ok(Response::CreateKey(created)) => {
+                        let metadata = created.key_metadata.as_ref();
+                        let id = metadata.and_then(|it| it.key_id.as_deref()?.parse().ok());
+                        Ok(id.map(|id| KeyRef { account, id }))
+                    }
+                    Ok(_) => Ok(None),
+                    Err(error) => Err(error.code().to_owned()),
+                };
+                after(outcome).await;
+            }
+            answer
+        })
+    }
+
+    fn query(
+        &self,
+        caller: Caller,
+        request: QueryRequest,
+    ) -> BoxFuture<'_, Result<String, IamError>> {
+        Box::pin(async move {
+            let arriving = self.arriving(&caller, request.action());
+            let after = (self.before)(arriving).await.after;
+            let answer = self.region.query(caller, request).await;
+            if let Some(after) = after {
+                let outcome = answer.as_ref().map(|_| None);
+                after(outcome.map_err(|error| error.code.to_string())).await;
+            }
+            answer
+        })
+    }
+
+    fn now_ms(&self) -> Option<i64> {
+        self.region.now_ms()
+    }
+
+    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
+        self.region.seen(caller, request)
+    }
+
+    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
+        self.region.key_arn(caller, request)
+    }
+
+    fn watch_key_set(
+        &self,
+        caller: Caller,
+        key_id: String,
+    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
+        self.region.watch_key_set(caller, key_id)
+    }
+}

@@ -1,0 +1,188 @@
+//! A region with nodes in this process. It chooses the node that serves a request.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use meridian_api::{AuditContext, CallError, Kms};
+use meridian_kms::iam::{IamError, QueryRequest};
+use meridian_kms::{Caller, RegionName, Request, Response};
+use meridian_proto::v1::KeySetState;
+use meridian_raft::NodeId;
+use tokio::sync::watch;
+
+use crate::faults::injection::Injection;
+use crate::routing::generation::CurrentGeneration;
+use crate::routing::new_region::{NewRegion, RegionStarterSlot};
+use crate::serving::kms::NodeKms;
+
+pub struct LocalRegion {
+    name: RegionName,
+    /// `None` while a node does not run.
+    nodes: BTreeMap<NodeId, Mutex<Option<NodeKms>>>,
+    /// False while the region starts or is reset. Calls wait until then.
+    is_ready: watch::Sender<bool>,
+    generation: CurrentGeneration,
+    starter: RegionStarterSlot,
+}
+
+impl LocalRegion {
+    /// A region that is not ready, and none of whose nodes runs.
+    pub fn new(
+        name: &RegionName,
+        nodes: &[NodeId],
+        generation: &CurrentGeneration,
+        starter: &RegionStarterSlot,
+    ) -> LocalRegion {
+        LocalRegion {
+            name: name.clone(),
+            nodes: nodes.iter().map(|id| (*id, Mutex::default())).collect(),
+            is_ready: watch::Sender::new(false),
+            generation: generation.clone(),
+            starter: starter.clone(),
+        }
+    }
+
+    /// Whether this process has the node, running or not.
+    pub fn has(&self, node: NodeId) -> bool {
+        self.nodes.contains_key(&node)
+    }
+
+    /// Notes that a node has started or stopped.
+    pub fn set(&self, node: NodeId, kms: Option<NodeKms>) {
+        if let Some(slot) = self.nodes.get(&node) {
+            *lock(slot) = kms;
+        }
+    }
+
+    /// Makes calls wait, or lets them go on.
+    pub fn set_ready(&self, is_ready: bool) {
+        self.is_ready.send_replace(is_ready);
+    }
+
+    pub async fn ready(&self) {
+        // The sender lives as long as this value does.
+        let _ = self.is_ready.subscribe().wait_for(|it| *it).await;
+    }
+
+    /// The node that answers the next request: the leader if one is known, since then neither a
+    /// write nor a strong read has to be handed on. Of two that lead, the one in the earlier term
+    /// has been replaced and does not know it.
+    pub fn pick(&self) -> Option<NodeKms> {
+        let mut leading = None;
+        for slot in self.nodes.values() {
+            let slot = lock(slot);
+            if let Some(kms) = &*slot
+                && let Some(term) = kms.node().leads_in_term()
+                && leading.as_ref().is_none_or(|(newest, _)| *newest < term)
+            {
+                leading = Some((term, kms.clone()));
+            }
+        }
+        let first = || self.nodes.values().find_map(|slot| lock(slot).clone());
+        leading.map(|(_, kms)| kms).or_else(first)
+    }
+
+    fn begin(
+        &self,
+        caller: Caller,
+        request: Request,
+        injection: Injection,
+    ) -> BoxFuture<'static, Result<Response, CallError>> {
+        match self.pick() {
+            None => {
+                if let Some(recorder) = self.generation.get().recorder {
+                    recorder.nobody_answers(&self.name, &caller, &request);
+                }
+                Box::pin(async { Err(CallError::NoLeader) })
+            }
+            Some(kms) => kms.begin_with(caller, request, injection),
+        }
+    }
+
+    /// The nodes that run.
+    pub fn running(&self) -> impl Iterator<Item = NodeId> {
+        let nodes = self.nodes.iter();
+        nodes.filter_map(|(id, slot)| lock(slot).is_some().then_some(*id))
+    }
+
+    /// As [`Kms::call`], with faults for this one call.
+    pub fn call_with(
+        &self,
+        caller: Caller,
+        request: Request,
+        injection: Injection,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
+        if !*self.is_ready.borrow() {
+            return Box::pin(async move {
+                self.ready().await;
+                self.call_with(caller, request, injection).await
+            });
+        }
+        if let Request::ReplicateKey(replicate) = &request
+            && let Some(to) = &replicate.replica_region
+            && let Some(region) = NewRegion::of(to, &self.starter)
+        {
+            return Box::pin(async move {
+                if let Some(kms) = self.pick()
+                    && kms.lacks_region(&caller, &request).await
+                {
+                    // If it does not start, the call is refused as one to an unknown region.
+                    let _ = region.start().await;
+                }
+                self.begin(caller, request, injection).await
+            });
+        }
+        self.begin(caller, request, injection)
+    }
+}
+
+impl Kms for LocalRegion {
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        self.call_with(caller, request, Injection::default())
+    }
+
+    fn query(
+        &self,
+        caller: Caller,
+        request: QueryRequest,
+    ) -> BoxFuture<'_, Result<String, IamError>> {
+        Box::pin(async move {
+            self.ready().await;
+            match self.pick() {
+                Some(kms) => kms.query(caller, request).await,
+                None => Err(IamError::unavailable("the region is down")),
+            }
+        })
+    }
+
+    fn now_ms(&self) -> Option<i64> {
+        self.pick()?.now_ms()
+    }
+
+    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
+        let picked = self.pick();
+        picked.map_or_else(AuditContext::default, |kms| kms.seen(caller, request))
+    }
+
+    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
+        self.pick()?.key_arn(caller, request)
+    }
+
+    fn watch_key_set(
+        &self,
+        caller: Caller,
+        key_id: String,
+    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
+        match self.pick() {
+            None => Box::pin(futures::stream::once(async { Err(CallError::NoLeader) })),
+            Some(kms) => kms.watch_key_set(caller, key_id),
+        }
+    }
+}
+
+/// What is in a slot; a holder never panics half way.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,84 @@
+//! A region of AWS that starts when a client first calls it.
+
+use std::sync::{Arc, OnceLock, Weak};
+
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use futures::{FutureExt as _, StreamExt as _};
+use meridian_api::{CallError, Kms};
+use meridian_kms::{Caller, RegionName, Request, Response};
+use meridian_proto::v1::KeySetState;
+
+use crate::topology::aws_regions::is_aws_region;
+
+/// Starts regions in this process while others run.
+pub trait StartRegion: Send + Sync {
+    fn has_region(&self, name: &RegionName) -> bool;
+
+    fn nodes_per_region(&self) -> u64;
+
+    /// Starts a region unless it exists, and waits until it has a leader.
+    fn start<'a>(&'a self, name: &'a RegionName) -> BoxFuture<'a, anyhow::Result<Arc<dyn Kms>>>;
+}
+
+/// Empty if the process starts no regions, or has stopped.
+pub type RegionStarterSlot = Arc<OnceLock<Weak<dyn StartRegion>>>;
+
+/// A region that is not there yet.
+#[derive(Clone)]
+pub struct NewRegion {
+    name: RegionName,
+    starter: Arc<dyn StartRegion>,
+}
+
+impl NewRegion {
+    /// A region of AWS that is not there and could be started.
+    pub fn of(name: &str, starter: &RegionStarterSlot) -> Option<NewRegion> {
+        let starter = starter.get()?.upgrade()?;
+        let name: RegionName = is_aws_region(name).then(|| name.parse().ok())??;
+        let is_new = !starter.has_region(&name);
+        is_new.then_some(NewRegion { name, starter })
+    }
+
+    /// The IDs that its nodes will have.
+    pub fn node_ids(&self) -> impl Iterator<Item = u64> {
+        1..=self.starter.nodes_per_region()
+    }
+
+    /// Starts it.
+    ///
+    /// # Errors
+    /// It does not start, or has no leader.
+    pub async fn start(&self) -> Result<Arc<dyn Kms>, CallError> {
+        let new = self.clone();
+        // It goes on if the client does not wait.
+        let started = tokio::spawn(async move { new.starter.start(&new.name).await }).await;
+        let started = started.unwrap_or_else(|error| Err(error.into()));
+        started.map_err(|error| {
+            let region = &self.name;
+            tracing::error!(%region, error = format!("{error:#}"), "cannot start the new region");
+            CallError::NoLeader
+        })
+    }
+}
+
+impl Kms for NewRegion {
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        async move { self.start().await?.call(caller, request).await }.boxed()
+    }
+
+    fn watch_key_set(
+        &self,
+        caller: Caller,
+        key_id: String,
+    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
+        let region = self.clone();
+        let watched = async move {
+            match region.start().await {
+                Ok(region) => region.watch_key_set(caller, key_id),
+                Err(error) => futures::stream::once(async { Err(error) }).boxed(),
+            }
+        };
+        futures::stream::once(watched).flatten().boxed()
+    }
+}

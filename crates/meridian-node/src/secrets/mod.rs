@@ -1,0 +1,4 @@
+//! Root keys, the cluster secret and node certificates, in files and in memory.
+
+pub mod cluster_secrets;
+pub mod key_files;

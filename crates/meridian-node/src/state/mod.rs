@@ -1,0 +1,6 @@
+//! A node's copy of its region, and the Raft group that replicates it.
+
+pub mod clock;
+pub mod raft_node;
+pub mod region_states;
+pub mod view;

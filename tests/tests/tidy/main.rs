@@ -7,6 +7,7 @@
 mod arrows;
 mod fidelity;
 mod formats;
+mod imports;
 mod modules;
 mod operations;
 mod purity;

@@ -1,12 +1,10 @@
-//! The order of the modules of `meridian-kms`: each uses only those before it, so that how
-//! regions agree can be read without the API.
+//! The layers inside the larger crates: each top-level module uses only those before it.
 
+use crate::imports::{self, Imports};
 use crate::repository::{expect_none, files};
 
-const SOURCE: &str = "crates/meridian-kms/src/";
-
-/// From what all others use to the two steps that nodes call.
-const ORDER: [&str; 23] = [
+/// Replication comes before the API, so that it can be read alone.
+const KMS: &[&str] = &[
     "arn",
     "time",
     "reason",
@@ -32,50 +30,109 @@ const ORDER: [&str; 23] = [
     "iam",
 ];
 
-/// The modules that a file uses and may not; none for a file of tests.
-fn wrong_uses<'t>(module: &str, text: &'t str) -> Vec<&'t str> {
-    let rules = text.split("mod tests {").next().unwrap_or_default();
-    if rules.contains("crate::fixture") {
-        return Vec::new();
-    }
-    let place = |name: &str| ORDER.iter().position(|it| *it == name);
-    let code = rules
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("//"));
-    let used = code.flat_map(|line| line.split("crate::").skip(1));
-    let used = used.filter_map(|rest| {
-        rest.split(|it: char| !it.is_alphanumeric() && it != '_')
-            .next()
-    });
-    let own = place(module).unwrap_or(ORDER.len());
-    used.filter(|name| *name != module && place(name).is_none_or(|it| it >= own))
-        .collect()
+const API: &[&str] = &[
+    "error", "request", "backend", "auth", "limits", "audit", "observe", "protocol", "routing",
+    "server",
+];
+
+const NODE: &[&str] = &[
+    "topology",
+    "disk",
+    "secrets",
+    "config",
+    "faults",
+    "peers",
+    "state",
+    "audit",
+    "requests",
+    "events",
+    "recorder",
+    "background",
+    "members",
+    "serving",
+    "seeding",
+    "routing",
+    "snapshot",
+    "monitoring",
+    "admin",
+    "http",
+    "process",
+    "up",
+];
+
+fn imports_of(name: &str) -> Imports {
+    let source = format!("crates/{name}/src/");
+    let files = files();
+    let sources = files.iter().filter(|it| it.path.ends_with(".rs"));
+    imports::read(sources.filter_map(|it| Some((it.path.strip_prefix(&source)?, it.text.as_str()))))
 }
 
-#[test]
-fn each_module_of_the_rules_uses_only_those_before_it() {
+fn layer(module: &str) -> &str {
+    module.split("::").next().unwrap_or_default()
+}
+
+fn wrong_imports(order: &[&str], imports: &Imports) -> Vec<String> {
+    let position = |module| order.iter().position(|it| *it == layer(module));
     let mut wrong = Vec::new();
-    let mut seen = 0;
-    for file in files() {
-        let Some(path) = file.path.strip_prefix(SOURCE) else {
-            continue;
-        };
-        let module = path.split(['/', '.']).next().unwrap_or_default();
-        if matches!(module, "lib" | "fixture") {
-            continue;
+    for (module, used) in imports {
+        match position(module) {
+            None if matches!(layer(module), "lib" | "fixture") => {}
+            None => wrong.push(format!("{module} is in no layer: add it to this test")),
+            Some(own) => {
+                let higher = used
+                    .iter()
+                    .filter(|it| position(it).is_none_or(|it| it > own));
+                wrong.extend(higher.map(|it| format!("{module} uses {it}")));
+            }
         }
-        seen += 1;
-        let uses = wrong_uses(module, &file.text);
-        wrong.extend(uses.into_iter().map(|used| format!("{path} uses {used}")));
     }
-    assert!(seen > ORDER.len(), "{seen} files are too few to be all");
-    expect_none(wrong);
+    let is_empty = |name: &&&str| imports.keys().all(|it| layer(it) != **name);
+    let empty = order.iter().filter(is_empty);
+    wrong.extend(empty.map(|it| format!("the layer {it} has no file")));
+    wrong
 }
 
 #[test]
-fn a_use_of_a_later_module_is_found() {
-    let text = "use crate::arn::KeyRef;\n// crate::ops\nfn a() { crate::ops::plan() }\n";
-    assert_eq!(wrong_uses("region", text), ["ops"]);
-    assert_eq!(wrong_uses("entry", text), [""; 0]);
-    assert_eq!(wrong_uses("region", "use crate::Operation;"), ["Operation"]);
+fn each_layer_uses_only_those_before_it() {
+    for (name, order) in [
+        ("meridian-kms", KMS),
+        ("meridian-api", API),
+        ("meridian-node", NODE),
+    ] {
+        let wrong = wrong_imports(order, &imports_of(name));
+        expect_none(wrong.iter().map(|it| format!("{name}: {it}")).collect());
+    }
+}
+
+#[test]
+fn no_files_of_the_api_or_the_node_import_each_other() {
+    for name in ["meridian-api", "meridian-node"] {
+        let imports = imports_of(name);
+        let cycles = imports::cycles(&imports).into_iter();
+        expect_none(
+            cycles
+                .map(|it| format!("{name} has the cycle {}", it.join(", ")))
+                .collect(),
+        );
+    }
+}
+
+#[test]
+fn an_import_against_the_order_is_found() {
+    let files = [
+        (
+            "low.rs",
+            "use crate::Exported;\nfn f() { crate::high::g() }",
+        ),
+        ("high/mod.rs", "use crate::low::f;"),
+        ("new.rs", ""),
+    ];
+    let wrong = wrong_imports(&["low", "high", "gone"], &imports::read(files.into_iter()));
+    let expected = [
+        "low uses high",
+        "low uses lib",
+        "new is in no layer: add it to this test",
+        "the layer gone has no file",
+    ];
+    assert_eq!(wrong, expected);
 }

@@ -37,12 +37,15 @@ def test_a_site_whose_name_leads_to_this_machine_gets_no_events(tmp_path: Path):
             page_holds_events(cluster, Origin="http://localhost:1")
 
 
-def test_the_page_holds_no_events_where_readers_have_to_sign_in(tmp_path: Path):
+def test_events_need_a_signature_where_authorization_is_enforced(tmp_path: Path):
     user = {"name": "admin", "access_keys": [{"id": "AKIAADMIN", "secret": "admin-secret"}]}
     accounts = [{"id": ACCOUNT, "users": [user]}]
     seed = write(tmp_path, {"version": 1, "authorization": "enforced", "accounts": accounts})
     with started(Cluster(tmp_path, (US,), 1, seed=seed)) as cluster:
         assert not page_holds_events(cluster)
+        for path in ("/events", "/events/now"):
+            with pytest.raises(urllib.error.HTTPError, match="403"):
+                get(cluster.endpoint + path)
 
 
 class Reader:

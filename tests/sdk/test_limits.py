@@ -27,7 +27,9 @@ SCENARIO = "version: 1\nname: large\n"
 REFUSE = {"refuse": {"code": "ThrottlingException"}}
 
 
-def assert_refused(directory: Path, limit: str, *arguments: str, stdin=subprocess.DEVNULL) -> None:
+def assert_refused(
+    directory: Path, limit: str, *arguments: str, status: int = 1, stdin=subprocess.DEVNULL
+) -> None:
     capped = ["sh", "-c", f'ulimit -v {ADDRESS_SPACE >> 10} && exec "$@"', "sh", binary()]
     finished = subprocess.run(
         [*capped, *arguments],
@@ -41,8 +43,7 @@ def assert_refused(directory: Path, limit: str, *arguments: str, stdin=subproces
     printed = finished.stdout + finished.stderr
     assert len(printed) < 4096, printed[:4096]
     assert "panicked" not in printed
-    # A failure or a usage error; an abort or a panic has another status.
-    assert finished.returncode in (1, 2), printed
+    assert finished.returncode == status, printed
     assert names_limit(printed, limit), printed
 
 
@@ -60,22 +61,22 @@ def capped(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 
 @pytest.mark.parametrize(
-    ("limit", "command"),
+    ("limit", "command", "status"),
     [
-        ("scenario file", "scenario check large"),
-        ("scenario file", "test --scenario large -- true"),
-        ("seed file", "up --ephemeral --listen 0 --seed-file large"),
-        ("node configuration file", "node --config large"),
-        ("history file", "judge large"),
-        ("CloudTrail log file", "scenario from-audit large"),
-        ("baseline file", "hunt --baseline large -- true"),
-        ("certificate file", "up --ephemeral --listen 0 --attestation-root large"),
+        ("scenario file", "scenario check large", 1),
+        ("scenario file", "test --scenario large -- true", 2),
+        ("seed file", "up --ephemeral --listen 0 --seed-file large", 1),
+        ("node configuration file", "node --config large", 1),
+        ("history file", "judge large", 1),
+        ("CloudTrail log file", "scenario from-audit large", 1),
+        ("baseline file", "hunt --baseline large -- true", 2),
+        ("certificate file", "up --ephemeral --listen 0 --attestation-root large", 1),
     ],
 )
-def test_a_file_is_refused_by_its_size(tmp_path, limit, command):
+def test_a_file_is_refused_by_its_size(tmp_path, limit, command, status):
     with (tmp_path / "large").open("wb") as sparse:
         sparse.truncate(LIMITS[limit] + 1)
-    assert_refused(tmp_path, limit, *command.split())
+    assert_refused(tmp_path, limit, *command.split(), status=status)
 
 
 def test_key_material_is_refused_by_its_size(tmp_path, capped):
@@ -149,22 +150,26 @@ def test_a_scenario_is_refused_before_it_runs(tmp_path, limit, text):
 
 
 @pytest.mark.parametrize(
-    ("limit", "command"),
+    ("limit", "command", "status"),
     [
-        ("regions", "up --ephemeral --listen 0 --regions {regions}"),
-        ("regions", "test --regions {regions} -- true"),
-        ("regions", "secrets create --dir secrets --regions {regions}"),
-        ("nodes per region", "up --ephemeral --listen 0 --nodes-per-region {n}"),
-        ("nodes per region", "secrets create --dir s --regions us-east-1 --nodes-per-region {n}"),
-        ("`operations` of a workload", "simulate --operations {n}"),
-        ("longest duration", "hunt --budget 500000000000y -- true"),
-        ("longest duration", "test --time-limit {n}ms -- true"),
-        ("shortest duration", "chaos cut us-east-1 --for 999us --print"),
+        ("regions", "up --ephemeral --listen 0 --regions {regions}", 1),
+        ("regions", "test --regions {regions} -- true", 2),
+        ("regions", "secrets create --dir secrets --regions {regions}", 1),
+        ("nodes per region", "up --ephemeral --listen 0 --nodes-per-region {n}", 2),
+        (
+            "nodes per region",
+            "secrets create --dir s --regions us-east-1 --nodes-per-region {n}",
+            1,
+        ),
+        ("`operations` of a workload", "simulate --operations {n}", 2),
+        ("longest duration", "hunt --budget 500000000000y -- true", 2),
+        ("longest duration", "test --time-limit {n}ms -- true", 2),
+        ("shortest duration", "chaos cut us-east-1 --for 999us --print", 2),
     ],
 )
-def test_a_flag_is_refused(tmp_path, limit, command):
+def test_a_flag_is_refused(tmp_path, limit, command, status):
     command = command.format(n=LIMITS[limit] + 1, regions=region_names(LIMITS["regions"] + 1))
-    assert_refused(tmp_path, limit, *command.split())
+    assert_refused(tmp_path, limit, *command.split(), status=status)
 
 
 def test_a_seed_cannot_add_too_many_regions(tmp_path):

@@ -48,6 +48,22 @@ pub enum Bug {
     RestartedShowsItsPast,
     /// A committed DisableKey is refused as if nothing had happened.
     RefusedAfterCommit,
+    /// A write returns as soon as the first of the other regions has confirmed it.
+    OnlyOneRegionAwaited,
+    /// A write waits for a region although a fault affects the link to it.
+    HinderedRegionAwaited,
+    /// The time limit of a write's wait for other regions does not end it.
+    RegionsAwaitedWithoutLimit,
+    /// ReplicateKey waits for the replica's region as long as UpdatePrimaryRegion does.
+    ReplicateKeyWaitsLong,
+    /// ReplicateKey waits for an answer over a link that is cut.
+    ReplicateKeyIgnoresCut,
+    /// An IAM write that lost against a concurrent one is reported as successful.
+    IamConflictIgnored,
+    /// A node that believes to lead serves an IAM request without confirming it.
+    IamLeadershipNotConfirmed,
+    /// An IAM write returns without waiting for the other regions.
+    IamRegionsNotAwaited,
 }
 
 #[cfg(feature = "planted-bugs")]

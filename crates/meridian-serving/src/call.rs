@@ -8,7 +8,9 @@ use meridian_kms::{
 };
 
 use crate::error::{CallError, THROTTLED_BY_FAULT};
-use crate::node::{Leader, Member, Node, NotCommitted};
+use crate::leader::{barrier, retry_with_leader};
+use crate::node::{Attempt, KmsNode, Leader, Member, NotCommitted};
+use crate::other_regions::{preflight, wait_for_keys};
 
 /// Questions to proxies in one call: ReEncrypt between two key stores has two, and the key may move
 /// meanwhile.
@@ -28,18 +30,6 @@ pub enum Settled {
     Commit(Change),
 }
 
-/// How a leader's attempt at a call ended.
-#[allow(
-    clippy::large_enum_variant,
-    reason = "nearly every attempt is answered"
-)]
-pub enum Attempt {
-    /// Answered. Whoever shows the answer must have applied the log up to this place.
-    Answered(u64, Result<Response, CallError>),
-    /// This node does not lead; nothing happened.
-    NotLeader,
-}
-
 /// Whether a node may answer an operation from its own view without asking anybody.
 pub fn may_answer_at_once(operation: Operation, staleness: &Staleness, caught_up: bool) -> bool {
     operation.consistency() == Consistency::Local
@@ -51,7 +41,7 @@ pub fn may_answer_at_once(operation: Operation, staleness: &Staleness, caught_up
 ///
 /// # Errors
 /// AWS's refusal, or what only a cluster can suffer.
-pub async fn serve(node: &impl Node) -> Result<Response, CallError> {
+pub async fn serve(node: &impl KmsNode) -> Result<Response, CallError> {
     let operation = node.request().operation();
     if operation.is_write() {
         return write(node).await;
@@ -75,11 +65,11 @@ pub async fn serve(node: &impl Node) -> Result<Response, CallError> {
 }
 
 /// Answers a read from what the region has agreed on, or from an older view if a fault says so.
-async fn read(node: &impl Node) -> Result<Response, CallError> {
+async fn read(node: &impl KmsNode) -> Result<Response, CallError> {
     // An older view is one that this node had after it caught up: what it found in its log at the
     // start may be older than any fault allows.
     let is_old_enough = node.staleness().whole_ms.is_some() && node.has_caught_up();
-    if !is_old_enough && !barrier(node).await {
+    if !is_old_enough && !barrier(node.member()).await {
         return Err(CallError::NoLeader);
     }
     let settled = settle(node, node.staleness(), &mut PlanAnswers::default()).await?;
@@ -87,40 +77,39 @@ async fn read(node: &impl Node) -> Result<Response, CallError> {
 }
 
 /// Answers a read, at the leader if something has to be there first.
-async fn end_read(node: &impl Node, settled: Settled) -> Result<Response, CallError> {
+async fn end_read(node: &impl KmsNode, settled: Settled) -> Result<Response, CallError> {
     match settled {
         Settled::Reply(response) => Ok(response),
         Settled::Commit(_) => write(node).await,
     }
 }
 
-async fn write(node: &impl Node) -> Result<Response, CallError> {
-    loop {
-        let attempt = match node.leader().await {
-            Some(Leader::Here) => serve_at_leader(node).await,
-            Some(Leader::Elsewhere) => node.hand_to_leader().await,
-            None => return Err(CallError::NoLeader),
+async fn write(node: &impl KmsNode) -> Result<Response, CallError> {
+    let attempt = |leader| async move {
+        let attempt = match leader {
+            Leader::Here => serve_at_leader(node).await,
+            Leader::Elsewhere => node.hand_to_leader().await,
         };
         match attempt {
-            Attempt::NotLeader if node.look_again().await => {}
-            Attempt::NotLeader => return Err(CallError::NoLeader),
-            Attempt::Answered(index, answer) => {
-                // The client's next read here must not be older than this answer.
-                if !node.applied(index).await {
-                    return Err(CallError::Timeout { definite: false });
-                }
-                if answer.is_ok() {
-                    node.inform_others().await;
-                }
-                return answer;
-            }
+            Attempt::Answered(index, answer) => Some((index, answer)),
+            Attempt::NotLeader => None,
         }
+    };
+    let answered = retry_with_leader(node.member(), attempt).await;
+    let (index, answer) = answered.ok_or(CallError::NoLeader)?;
+    // The client's next read here must not be older than this answer.
+    if !node.member().applied(index).await {
+        return Err(CallError::Timeout { definite: false });
     }
+    if answer.is_ok() {
+        wait_for_keys(node).await;
+    }
+    answer
 }
 
 /// Serves a call at the node that leads, as it believes. What a read needs is made first, and then
 /// the read is answered.
-pub async fn serve_at_leader(node: &impl Node) -> Attempt {
+pub async fn serve_at_leader(node: &impl KmsNode) -> Attempt {
     let newest = Staleness::default();
     let (mut answers, mut changes, mut applied) = (PlanAnswers::default(), 0, 0);
     let mut confirmed = false;
@@ -142,7 +131,7 @@ pub async fn serve_at_leader(node: &impl Node) -> Attempt {
             // A refusal must rest on the agreed state too: this node may have been deposed without
             // knowing it.
             Err(_) => {
-                if !barrier(node).await {
+                if !barrier(node.member()).await {
                     return Attempt::Answered(0, Err(CallError::NoLeader));
                 }
                 (answers.region, confirmed) = (None, true);
@@ -156,7 +145,7 @@ pub async fn serve_at_leader(node: &impl Node) -> Attempt {
 /// # Errors
 /// A refusal, by the view that the call is answered from.
 pub async fn settle(
-    node: &impl Node,
+    node: &impl KmsNode,
     staleness: &Staleness,
     answers: &mut PlanAnswers,
 ) -> Result<Settled, KmsError> {
@@ -169,7 +158,7 @@ pub async fn settle(
                     // It was asked, and that did not help.
                     return Err(KmsError::region_unreachable(&question.region));
                 }
-                let answer = node.ask_region(&question).await;
+                let answer = preflight(node, &question).await;
                 answers.region = Some(answer.unwrap_or_else(PreflightAnswer::missing));
             }
             Plan::Ask(Inquiry::Proxy(question)) if answers.proxies.len() < PROXY_QUESTIONS_MAX => {
@@ -180,23 +169,6 @@ pub async fn settle(
             }
         }
     }
-}
-
-/// Makes a node's view no older than any write that was answered before this call: the leadership
-/// is confirmed and its log applied here. `false` if that takes too long.
-pub async fn barrier(member: &impl Member) -> bool {
-    if is_planted(Bug::LeadershipNotConfirmed) && member.leader().await == Some(Leader::Here) {
-        return true;
-    }
-    while member.leader().await.is_some() {
-        if let Some(index) = member.read_index().await {
-            return member.applied(index).await;
-        }
-        if !member.look_again().await {
-            break;
-        }
-    }
-    false
 }
 
 /// What a client is told of a change that it has asked for.

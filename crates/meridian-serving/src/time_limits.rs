@@ -10,7 +10,10 @@ pub const LOOK_AGAIN: Duration = Duration::from_millis(20);
 pub const PROPOSAL: Duration = Duration::from_secs(10);
 /// How long another node may work on a call; it gives up earlier by itself.
 pub const FORWARDED: Duration = Duration::from_secs(20);
-/// How long an answer waits at most until the other regions know what it says.
+/// How long a write waits for other regions that it can do without: for their confirmations after
+/// the commit, and for the replica's region before the commit of ReplicateKey.
 pub const OTHERS: Duration = Duration::from_millis(500);
+/// How often a write that waits for confirmations checks whether those regions have a leader.
+pub const LEADER_CHECK: Duration = Duration::from_millis(50);
 /// How long another region may take to answer a question.
 pub const QUESTION: Duration = Duration::from_secs(2);

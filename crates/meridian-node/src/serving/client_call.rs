@@ -8,16 +8,13 @@ use meridian_emulators::localstack::custom_key;
 use meridian_iam::Identity;
 use meridian_kms::identity::Known;
 use meridian_kms::{
-    Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KeyRef, KmsError, Plan,
+    Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KmsError, Plan,
     PlanAnswers, PlanEffects, PreflightAnswer, PreflightQuestion, ProxyExchange, ProxyQuestion,
     ROTATION_TAKES_MS, Region, RegionName, Request, Wrapping,
 };
 use meridian_kms::{lacks_wrapping_key, wrapping_key_needed};
-use meridian_serving::{
-    Attempt, Leader, Member, Node, NotCommitted, spread_grants, time_limits, view_of,
-};
+use meridian_serving::{Attempt, KmsNode, Member, NotCommitted, Peers, spread_grants, view_of};
 use tokio::sync::OnceCell;
-use tokio::time::timeout;
 
 use crate::serving::blocking_pool::Aborted;
 use crate::serving::forward;
@@ -212,25 +209,19 @@ impl<'a> ClientCall<'a> {
     }
 }
 
-impl Member for ClientCall<'_> {
-    async fn leader(&self) -> Option<Leader> {
-        self.lookup.leader().await
+impl KmsNode for ClientCall<'_> {
+    fn member(&self) -> &impl Member {
+        &self.lookup
     }
 
-    async fn read_index(&self) -> Option<u64> {
-        self.lookup.read_index().await
+    fn peers(&self) -> &impl Peers {
+        &**self.services
     }
 
-    async fn applied(&self, index: u64) -> bool {
-        self.lookup.applied(index).await
+    fn caller(&self) -> &Caller {
+        self.caller
     }
 
-    async fn look_again(&self) -> bool {
-        self.lookup.look_again().await
-    }
-}
-
-impl Node for ClientCall<'_> {
     fn request(&self) -> &Request {
         self.request
     }
@@ -285,17 +276,8 @@ impl Node for ClientCall<'_> {
     }
 
     async fn ask_region(&self, question: &PreflightQuestion) -> Option<PreflightAnswer> {
-        let (services, region) = (self.services, &question.region);
-        let (here, there) = (services.node.region.as_str(), region.as_str());
-        let is_cut =
-            services.node.faults.cuts(here, there) || services.node.faults.cuts(there, here);
-        let ask = || services.links.preflight(question);
-        let asked = match self.request {
-            // The call goes on without an answer, so it does not wait long for one.
-            Request::ReplicateKey(_) if is_cut => return None,
-            Request::ReplicateKey(_) => timeout(time_limits::OTHERS, ask()).await.ok()?,
-            _ => ask().await,
-        };
+        let region = &question.region;
+        let asked = self.services.links.preflight(question).await;
         asked
             .inspect_err(
                 |error| tracing::debug!(%region, error = error.0, "preflight request failed"),
@@ -321,21 +303,6 @@ impl Node for ClientCall<'_> {
             }
             None => Attempt::NotLeader,
         }
-    }
-
-    async fn inform_others(&self) {
-        let services = self.services;
-        let region = services.node.view.applied();
-        let keys = self.request.named_keys();
-        let keys: Vec<KeyRef> = keys
-            .filter_map(|it| region.meant(self.caller, it))
-            .collect();
-        services
-            .others_know(|region| {
-                let behind = keys.iter().flat_map(|key| region.behind_with(key));
-                behind.cloned().collect()
-            })
-            .await;
     }
 
     async fn flush_usage(&self) {

@@ -47,6 +47,22 @@ const R7: &str = "R7 convergence";
 const R8: &str = "R8 independence";
 const KEY_STATES: &str = "key states";
 
+/// The name of "Writes reach other regions before they return".
+pub const WRITES_WAIT: &str = "writes wait for other regions";
+/// The name of "Waiting for other regions is bounded".
+pub const BOUNDED_WAITS: &str = "bounded waits for other regions";
+/// The name of "IAM requests see earlier writes".
+pub const IAM_CONSISTENCY: &str = "IAM consistency";
+
+/// Guarantees that a history has too little information to check. Whoever runs the cluster checks
+/// them, and reports a violation with [`Judge::object`](crate::Judge::object).
+pub const OUTSIDE_HISTORY: [&str; 4] = [
+    crate::ONE_STATE_PER_INDEX,
+    WRITES_WAIT,
+    BOUNDED_WAITS,
+    IAM_CONSISTENCY,
+];
+
 /// Every name that a [`Verdict`](crate::Verdict) can hold. Each guarantee is followed by its checks.
 pub const ALL: &[Guarantee] = &[
     Guarantee {
@@ -276,6 +292,36 @@ pub const ALL: &[Guarantee] = &[
             material, even after a restart, unless a fault allows a stale read.",
         kind: Kind::Whole {
             impact: "Encrypt or GenerateDataKey uses the old key material after the new one.",
+        },
+    },
+    Guarantee {
+        name: WRITES_WAIT,
+        title: "Writes reach other regions before they return",
+        description: "A write to a primary key or to IAM returns only after each other region has \
+            it, unless 500 ms have passed, a fault affects that region or it has no leader. Only \
+            the simulator checks this.",
+        kind: Kind::Whole {
+            impact: "A test without faults sees replication lag.",
+        },
+    },
+    Guarantee {
+        name: BOUNDED_WAITS,
+        title: "Waiting for other regions is bounded",
+        description: "A write waits at most 500 ms for other regions after its commit, and \
+            ReplicateKey at most 500 ms more before it. Neither waits for a region that is cut \
+            off. Only the simulator checks this.",
+        kind: Kind::Whole {
+            impact: "A slow or unreachable region delays writes in a healthy one.",
+        },
+    },
+    Guarantee {
+        name: IAM_CONSISTENCY,
+        title: "IAM requests see earlier writes",
+        description: "An IAM write takes effect at most once. If it succeeds, every later IAM \
+            request sees it, and every region has it after the last fault ends. Only the \
+            simulator checks this.",
+        kind: Kind::Whole {
+            impact: "A user that you created is missing, or two requests create the same user.",
         },
     },
 ];

@@ -1,5 +1,5 @@
 //! Work in progress at a node: serving a call, the leader's part of one, or a question from another
-//! region. `meridian-serving` has the steps; here each takes its virtual time.
+//! region. `meridian-serving` has the steps, and `needs.rs` gives each its virtual time.
 
 use std::pin::Pin;
 use std::rc::Rc;
@@ -8,19 +8,24 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use meridian_chaos::Staleness;
-use meridian_kms::{AccountId, PreflightQuestion, Request, Response};
+use meridian_kms::iam::QueryRequest;
+use meridian_kms::{AccountId, CommitResult, Request, Response};
 use meridian_serving::{
-    Attempt, CallError, Leader, NotCommitted, barrier, serve, serve_at_leader, time_limits,
+    Attempt, CallError, IamResult, barrier, serve, serve_at_leader, serve_iam, time_limits,
 };
 
-use crate::at_node::{AtNode, Need, WorldAnswer};
-use crate::event::{AppliedWaiter, Body, Event, Message, Origin, PeerQuestion};
+use crate::at_node::{AtNode, KmsCall, Need, WorldAnswer};
+use crate::event::{Body, Event, Message, PeerQuestion};
+use crate::iam_clients::IamCall;
+use crate::planning::caller;
+use crate::wait_checks::Waits;
 use crate::world::World;
 
 /// What a piece of work comes to.
-pub(crate) enum WorkResult {
+enum WorkResult {
     Served(Result<Response, CallError>),
     Attempted(Attempt),
+    ServedIam(IamResult),
     /// Whether the node's view is as new as it has to be.
     Confirmed(bool),
 }
@@ -28,35 +33,61 @@ pub(crate) enum WorkResult {
 /// For whom the work is done.
 pub(crate) enum Purpose {
     Client,
+    IamClient(IamCall),
     /// The node that the client has called, which waits with this ticket.
     Front(Ticket),
     Region(Rc<PeerQuestion>),
+}
+
+/// The request that a node works on.
+#[derive(Clone)]
+pub(crate) enum Job {
+    Kms(Arc<Request>),
+    Iam(Rc<QueryRequest>),
+}
+
+impl Job {
+    /// What the sender learns when it has taken the wrong node for the leader.
+    pub(crate) fn not_leader(&self) -> WorldAnswer {
+        match self {
+            Job::Kms(_) => WorldAnswer::Attempt(Box::new(Attempt::NotLeader)),
+            Job::Iam(_) => WorldAnswer::IamAttempt(None),
+        }
+    }
 }
 
 /// Names one need of one piece of work. An answer that comes too late belongs to none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ticket {
     pub(crate) work: u64,
-    turn: u64,
+    pub(crate) turn: u64,
 }
 
+/// In place of a call's ID, for work that is not in the history.
+pub(crate) const NO_CALL: u64 = 0;
+
+type Steps = Pin<Box<dyn Future<Output = WorkResult> + Send>>;
+
 pub(crate) struct Work {
-    /// The client's call that it belongs to.
-    call: u64,
-    region: usize,
-    node: usize,
+    /// The client's call that it belongs to, or [`NO_CALL`].
+    pub(crate) call: u64,
+    pub(crate) region: usize,
+    pub(crate) node: usize,
+    pub(crate) job: Job,
+    pub(crate) account: Option<AccountId>,
+    pub(crate) deadline_ms: i64,
+    /// The turn and the log index of its last [`Need::Applied`].
+    pub(crate) applying: Option<(u64, u64)>,
+    pub(crate) waits: Waits,
     done_for: Purpose,
-    account: Option<AccountId>,
     at_node: AtNode,
-    way: Pin<Box<dyn Future<Output = WorkResult> + Send>>,
-    turn: u64,
-    deadline_ms: i64,
+    steps: Steps,
 }
 
 /// How long a proposal may take, in milliseconds.
 pub(crate) const PROPOSAL_MS: i64 = ms(time_limits::PROPOSAL);
 
-const fn ms(limit: Duration) -> i64 {
+pub(crate) const fn ms(limit: Duration) -> i64 {
     limit.as_millis() as i64
 }
 
@@ -64,16 +95,29 @@ impl World {
     /// The node that a client has called begins to serve the call.
     pub(crate) fn serve_client(&mut self, call: u64, staleness: Staleness) {
         let it = &self.calls[&call];
-        let place = (it.region, it.node);
-        let request = Arc::clone(&it.request);
-        self.begin_work(
-            call,
-            place,
-            Purpose::Client,
-            request,
-            staleness,
-            |at_node| Box::pin(async move { WorkResult::Served(serve(&at_node).await) }),
-        );
+        let (place, request) = ((it.region, it.node), Arc::clone(&it.request));
+        let (job, caller) = (Job::Kms(Arc::clone(&request)), caller(it.account));
+        self.begin_work(call, place, Purpose::Client, job, |node| {
+            let call = KmsCall {
+                node,
+                caller,
+                request,
+                staleness,
+            };
+            Box::pin(async move { WorkResult::Served(serve(&call).await) })
+        });
+    }
+
+    /// A node begins to serve an IAM request, for a client or for a follower.
+    pub(crate) fn begin_iam(
+        &mut self,
+        place: (usize, usize),
+        done_for: Purpose,
+        request: Rc<QueryRequest>,
+    ) {
+        self.begin_work(NO_CALL, place, done_for, Job::Iam(request), |node| {
+            Box::pin(async move { WorkResult::ServedIam(serve_iam(&node).await) })
+        });
     }
 
     /// A request reaches the node that is believed to lead.
@@ -81,38 +125,38 @@ impl World {
         let Some(work) = self.works.get(&front.work) else {
             return;
         };
-        let (call, place) = (work.call, (work.region, node));
-        if self.groups[place.0].nodes[node].condition.down {
-            let attempt = WorldAnswer::Attempt(Box::new(Attempt::NotLeader));
-            return self.after(1, Event::Heard(front, Box::new(attempt)));
+        let (call, place, job) = (work.call, (work.region, node), work.job.clone());
+        let it = &self.groups[place.0].nodes[node];
+        // `serve_iam` would pass the request on once more.
+        let refuses = matches!(job, Job::Iam(_)) && !it.leads;
+        if it.condition.down || refuses {
+            return self.after(1, Event::Heard(front, Box::new(job.not_leader())));
         }
-        let request = Arc::clone(&work.at_node.request);
-        let newest = Staleness::default();
-        self.begin_work(
-            call,
-            place,
-            Purpose::Front(front),
-            request,
-            newest,
-            |at_node| {
-                Box::pin(async move { WorkResult::Attempted(serve_at_leader(&at_node).await) })
-            },
-        );
+        let request = match &job {
+            Job::Kms(request) => Arc::clone(request),
+            Job::Iam(request) => {
+                return self.begin_iam(place, Purpose::Front(front), Rc::clone(request));
+            }
+        };
+        let caller = caller(work.account);
+        self.begin_work(call, place, Purpose::Front(front), job, |node| {
+            let call = KmsCall {
+                node,
+                caller,
+                request,
+                staleness: Staleness::default(),
+            };
+            Box::pin(async move { WorkResult::Attempted(serve_at_leader(&call).await) })
+        });
     }
 
     /// Another region's question arrives at a node, which first sees that its view is new.
     pub(crate) fn take_question(&mut self, region: usize, asked: Rc<PeerQuestion>) {
-        let node = self.dice.index(self.groups[region].nodes.len());
-        let request = Arc::clone(&asked.request);
-        let newest = Staleness::default();
-        self.begin_work(
-            0,
-            (region, node),
-            Purpose::Region(asked),
-            request,
-            newest,
-            |at_node| Box::pin(async move { WorkResult::Confirmed(barrier(&at_node).await) }),
-        );
+        let place = (region, self.dice.index(self.groups[region].nodes.len()));
+        let job = Job::Kms(Arc::clone(&asked.request));
+        self.begin_work(NO_CALL, place, Purpose::Region(asked), job, |node| {
+            Box::pin(async move { WorkResult::Confirmed(barrier(&node).await) })
+        });
     }
 
     fn begin_work(
@@ -120,230 +164,155 @@ impl World {
         call: u64,
         (region, node): (usize, usize),
         done_for: Purpose,
-        request: Arc<Request>,
-        staleness: Staleness,
-        way: impl FnOnce(AtNode) -> Pin<Box<dyn Future<Output = WorkResult> + Send>>,
+        job: Job,
+        steps: impl FnOnce(AtNode) -> Steps,
     ) {
-        let at_node = AtNode {
-            request,
-            staleness,
-            exchange: Arc::default(),
-        };
-        let id = self.new_id();
+        let at_node = AtNode::default();
         let work = Work {
             call,
             region,
             node,
-            done_for,
+            job,
             account: self.calls.get(&call).and_then(|call| call.account),
-            way: way(at_node.clone()),
-            at_node,
-            turn: 0,
             deadline_ms: self.now_ms + ms(time_limits::LEADER),
+            applying: None,
+            waits: Waits::default(),
+            done_for,
+            steps: steps(at_node.clone()),
+            at_node,
         };
-        self.works.insert(id, Box::new(work));
-        self.go_on(id);
+        let id = self.new_id();
+        self.advance(id, Box::new(work));
+    }
+
+    /// Takes a piece of work out of the world, if it still waits with this ticket.
+    fn waiting_work(&mut self, ticket: Ticket) -> Option<Box<Work>> {
+        let work = self.works.get(&ticket.work)?;
+        let waits = work.at_node.exchange().waits_for(ticket.turn);
+        waits.then(|| self.works.remove(&ticket.work)).flatten()
     }
 
     /// A need has been met.
     pub(crate) fn hears(&mut self, ticket: Ticket, heard: WorldAnswer) {
-        let Some(work) = self.works.get_mut(&ticket.work) else {
-            return;
-        };
-        if work.turn == ticket.turn {
-            // What else comes for this turn is too late.
-            work.turn += 1;
-            work.at_node.exchange().heard = Some(heard);
-            self.go_on(ticket.work);
+        if let Some(mut work) = self.waiting_work(ticket) {
+            self.deliver(&mut work, ticket.turn, heard);
+            self.advance(ticket.work, work);
         }
-    }
-
-    /// A node goes on with its work until it needs something that takes time.
-    pub(crate) fn go_on(&mut self, id: u64) {
-        let Some(mut work) = self.works.remove(&id) else {
-            return;
-        };
-        let it = &self.groups[work.region].nodes[work.node];
-        if it.condition.down {
-            return;
-        }
-        if it.condition.paused {
-            self.works.insert(id, work);
-            return self.after(50, Event::GoOn(id));
-        }
-        loop {
-            let caught_up = self.groups[work.region].nodes[work.node].caught_up;
-            work.at_node.exchange().caught_up = caught_up;
-            let mut context = Context::from_waker(Waker::noop());
-            if let Poll::Ready(done) = work.way.as_mut().poll(&mut context) {
-                return self.work_ends(*work, done);
-            }
-            let need = work.at_node.exchange().need.take();
-            let Some(need) = need else {
-                // It waits for what it was told it would hear.
-                self.works.insert(id, work);
-                return;
-            };
-            let ticket = Ticket {
-                work: id,
-                turn: work.turn,
-            };
-            match self.meet(&work, ticket, need) {
-                Some(heard) => {
-                    work.turn += 1;
-                    work.at_node.exchange().heard = Some(heard);
-                }
-                None => {
-                    self.works.insert(id, work);
-                    return;
-                }
-            }
-        }
-    }
-
-    /// Meets a need at once, or sees to it that the work hears of it later.
-    fn meet(&mut self, work: &Work, ticket: Ticket, need: Need) -> Option<WorldAnswer> {
-        let (region, node) = (work.region, work.node);
-        let in_time = self.now_ms < work.deadline_ms;
-        let group = &self.groups[region];
-        let it = &group.nodes[node];
-        let leader = if it.leads { Some(node) } else { it.knows };
-        match need {
-            Need::Leader if leader.is_none() && in_time => {
-                self.after(ms(time_limits::LOOK_AGAIN), Event::LookForLeader(ticket));
-                None
-            }
-            Need::Leader => Some(WorldAnswer::Leader(leader.map(|leader| {
-                match leader == node {
-                    true => Leader::Here,
-                    false => Leader::Elsewhere,
-                }
-            }))),
-            Need::ReadIndex => {
-                let confirmed = leader.is_some_and(|leader| {
-                    group.reach(node, leader) && group.is_effective_leader(leader)
-                });
-                Some(WorldAnswer::Index(
-                    confirmed.then_some(group.log.len() as u64),
-                ))
-            }
-            Need::Applied(index) => {
-                let index = usize::try_from(index).expect("a log in memory");
-                if it.applied >= index {
-                    self.groups[region].nodes[node].caught_up |= index > 0;
-                    return Some(WorldAnswer::Done(true));
-                }
-                let it = &mut self.groups[region].nodes[node];
-                it.waiting.push((index, AppliedWaiter(ticket)));
-                self.gives_up_after(time_limits::LEADER, ticket, WorldAnswer::Done(false))
-            }
-            Need::LookAgain => {
-                self.gives_up_after(time_limits::LOOK_AGAIN, ticket, WorldAnswer::Done(in_time))
-            }
-            Need::Plan(staleness, answers) => {
-                let request = Arc::clone(&work.at_node.request);
-                let asker = work.account;
-                let planned = self.plan((region, node), &request, asker, &staleness, &answers);
-                Some(WorldAnswer::Planned(Box::new(planned)))
-            }
-            Need::Region(question) => self.ask(region, ticket, question),
-            Need::Propose(change) => {
-                let origin = Origin::Work(ticket, work.call);
-                if self.propose(region, node, *change, origin).is_err() {
-                    let refused = Err(NotCommitted::NotLeader);
-                    return Some(WorldAnswer::Committed(Box::new(refused)));
-                }
-                let unknown = Err(NotCommitted::Unknown(
-                    "timed out waiting for a quorum".into(),
-                ));
-                let unknown = WorldAnswer::Committed(Box::new(unknown));
-                self.gives_up_after(time_limits::PROPOSAL, ticket, unknown)
-            }
-            Need::HandToLeader => {
-                let Some(leader) = leader.filter(|leader| group.reach(node, *leader)) else {
-                    return Some(WorldAnswer::Attempt(Box::new(Attempt::NotLeader)));
-                };
-                let hop_ms = self.hop_ms();
-                self.after(hop_ms, Event::AtLeader(ticket, leader));
-                let unknown = Attempt::Answered(0, Err(CallError::Timeout { definite: false }));
-                let unknown = WorldAnswer::Attempt(Box::new(unknown));
-                self.gives_up_after(time_limits::FORWARDED, ticket, unknown)
-            }
-        }
-    }
-
-    fn gives_up_after(
-        &mut self,
-        limit: Duration,
-        ticket: Ticket,
-        heard: WorldAnswer,
-    ) -> Option<WorldAnswer> {
-        self.after(ms(limit), Event::Heard(ticket, Box::new(heard)));
-        None
     }
 
     /// A node looks again who leads.
     pub(crate) fn look_for_leader(&mut self, ticket: Ticket) {
-        let Some(work) = self.works.remove(&ticket.work) else {
+        let Some(mut work) = self.waiting_work(ticket) else {
             return;
         };
-        let heard = match work.turn == ticket.turn {
-            true => self.meet(&work, ticket, Need::Leader),
-            false => None,
-        };
+        let heard = self.meet(&mut work, ticket, Need::Leader);
         self.works.insert(ticket.work, work);
         if let Some(heard) = heard {
             self.hears(ticket, heard);
         }
     }
 
-    /// A question to another region leaves, over the same links as facts.
-    fn ask(
-        &mut self,
-        region: usize,
-        ticket: Ticket,
-        question: PreflightQuestion,
-    ) -> Option<WorldAnswer> {
-        let Some(to) = self.index_of(&question.region) else {
-            return Some(WorldAnswer::Region(None));
-        };
-        let request = question.asked().map(|(_, request)| request);
-        let none = || Request::ListKeys(Default::default());
-        self.send(Message {
-            from: region,
-            to,
-            body: Body::Question(Rc::new(PeerQuestion {
-                from: region,
-                ticket,
-                request: Arc::new(request.unwrap_or_else(none)),
-                question,
-            })),
-        });
-        self.gives_up_after(time_limits::QUESTION, ticket, WorldAnswer::Region(None))
+    fn deliver(&mut self, work: &mut Work, turn: u64, heard: WorldAnswer) {
+        let applied = work.applying.filter(|(it, _)| *it == turn);
+        match (&heard, &work.job, applied) {
+            (WorldAnswer::Done(true), job, Some((_, index))) => {
+                self.groups[work.region].nodes[work.node].caught_up |= index > 0;
+                let is_write = matches!(job, Job::Kms(it) if it.operation().is_write());
+                if is_write && matches!(work.done_for, Purpose::Client) {
+                    self.write_applied(work);
+                }
+            }
+            (WorldAnswer::Committed(result), Job::Iam(_), _) => {
+                if matches!(**result, Ok((_, CommitResult::Done))) {
+                    self.write_applied(work);
+                }
+            }
+            _ => {}
+        }
+        work.at_node.exchange().answer(turn, heard);
+    }
+
+    /// A paused node tries again to go on.
+    pub(crate) fn go_on(&mut self, id: u64) {
+        if let Some(work) = self.works.remove(&id) {
+            self.advance(id, work);
+        }
+    }
+
+    /// A node goes on with its work until it needs something that takes time.
+    fn advance(&mut self, id: u64, mut work: Box<Work>) {
+        let it = &self.groups[work.region].nodes[work.node];
+        if it.condition.down {
+            return;
+        }
+        if it.condition.paused {
+            work.waits.was_paused = true;
+            self.works.insert(id, work);
+            return self.after(50, Event::GoOn(id));
+        }
+        let mut has_news = true;
+        while has_news {
+            let caught_up = self.groups[work.region].nodes[work.node].caught_up;
+            work.at_node.exchange().caught_up = caught_up;
+            let mut context = Context::from_waker(Waker::noop());
+            if let Poll::Ready(done) = work.steps.as_mut().poll(&mut context) {
+                return self.work_ends(*work, done);
+            }
+            has_news = false;
+            loop {
+                let Some((turn, need)) = work.at_node.exchange().needs.pop_front() else {
+                    break;
+                };
+                if let Some(heard) = self.meet(&mut work, Ticket { work: id, turn }, need) {
+                    self.deliver(&mut work, turn, heard);
+                    has_news = true;
+                }
+            }
+        }
+        self.works.insert(id, work);
     }
 
     fn work_ends(&mut self, work: Work, done: WorkResult) {
-        let (region, node) = (work.region, work.node);
+        let place = (work.region, work.node);
+        if let WorkResult::Served(Ok(_)) | WorkResult::ServedIam(Ok(_)) = done {
+            self.check_wait_after_write(&work);
+        }
+        if work.at_node.exchange().answered_early {
+            let numbers = [place.0 as u64, place.1 as u64];
+            self.log.note(self.now_ms, "answered early", &numbers, || {
+                format!("{} node {}", self.names[place.0], place.1 + 1)
+            });
+        }
         match (work.done_for, done) {
             (Purpose::Client, WorkResult::Served(answer)) => self.call_served(work.call, answer),
+            (Purpose::IamClient(call), WorkResult::ServedIam(result)) => {
+                self.iam_answered(call, result);
+            }
             (Purpose::Front(front), WorkResult::Attempted(attempt)) => {
-                let waits_at = self.works.get(&front.work).map(|work| work.node);
-                if waits_at.is_some_and(|front| self.groups[region].reach(node, front)) {
-                    let hop_ms = self.hop_ms();
-                    let heard = WorldAnswer::Attempt(Box::new(attempt));
-                    self.after(hop_ms, Event::Heard(front, Box::new(heard)));
-                }
+                self.answer_follower(place, front, WorldAnswer::Attempt(Box::new(attempt)));
+            }
+            (Purpose::Front(front), WorkResult::ServedIam(result)) => {
+                let answer = WorldAnswer::IamAttempt(Some(Box::new(result)));
+                self.answer_follower(place, front, answer);
             }
             (Purpose::Region(asked), WorkResult::Confirmed(true)) => {
-                let answer = self.answer((region, node), &asked);
+                let answer = self.answer(place, &asked);
                 self.send(Message {
-                    from: region,
+                    from: place.0,
                     to: asked.from,
                     body: Body::Answer(asked, answer),
                 });
             }
             (Purpose::Region(_), WorkResult::Confirmed(false)) => {}
-            _ => unreachable!("each way has its own end"),
+            _ => unreachable!("each purpose has its own result"),
+        }
+    }
+
+    fn answer_follower(&mut self, (region, node): (usize, usize), front: Ticket, it: WorldAnswer) {
+        let waits_at = self.works.get(&front.work).map(|work| work.node);
+        if waits_at.is_some_and(|follower| self.groups[region].reach(node, follower)) {
+            let hop_ms = self.hop_ms();
+            self.after(hop_ms, Event::Heard(front, Box::new(it)));
         }
     }
 

@@ -108,6 +108,22 @@ noticed! {
         Where::Rules(Bug::LeadershipNotConfirmed) => "linearizable per key";
     a_restart_that_leaves_something_out:
         Where::Ground(Planted::ReplaySkips) => "one state per index";
+    a_write_that_waits_for_only_one_region:
+        Where::Rules(Bug::OnlyOneRegionAwaited) => "writes wait for other regions";
+    a_write_that_waits_for_a_region_that_is_cut_off:
+        Where::Rules(Bug::HinderedRegionAwaited) => "bounded waits for other regions";
+    a_write_that_waits_without_a_limit:
+        Where::Rules(Bug::RegionsAwaitedWithoutLimit) => "bounded waits for other regions";
+    a_replicate_key_that_waits_two_seconds:
+        Where::Rules(Bug::ReplicateKeyWaitsLong) => "bounded waits for other regions";
+    a_replicate_key_that_asks_over_a_cut_link:
+        Where::Rules(Bug::ReplicateKeyIgnoresCut) => "bounded waits for other regions";
+    an_iam_write_that_waits_for_no_region:
+        Where::Rules(Bug::IamRegionsNotAwaited) => "writes wait for other regions";
+    an_iam_write_that_lost_a_conflict_and_succeeds:
+        Where::Rules(Bug::IamConflictIgnored) => "IAM consistency";
+    an_iam_request_at_a_deposed_leader:
+        Where::Rules(Bug::IamLeadershipNotConfirmed) => "IAM consistency";
 }
 
 /// No run of 200 operations rotates so often, and a story does.

@@ -176,6 +176,46 @@ fn a_write_waits_for_the_disks_of_a_majority() {
     assert!(took(1_500) >= 1_500);
 }
 
+/// How long ReplicateKey from eu-west-1 to us-east-1 takes under these faults. It is the shortest
+/// time of a few seeds, because now and then a message inside a region is slow.
+fn replicate_key_ms(faults: &[String]) -> i64 {
+    let mut story = "timeline:\n".to_owned();
+    for fault in faults {
+        story += &format!("  - {{at: 0s, for: 20s, fault: {fault}}}\n");
+    }
+    story += "  - {step: write, at: 3s, region: eu-west-1, call: {replicate: {key: plain, to: us-east-1}}}\n";
+    let took = (0..5).map(|seed| {
+        let outcome = outcome(&story, seed);
+        assert!(outcome.is_met(), "{:#?}", outcome.unmet);
+        took_ms(&outcome, "write")
+    });
+    took.min().expect("there are seeds")
+}
+
+#[test]
+fn replicate_key_waits_for_the_other_region_only_while_that_can_help() {
+    let link = |effect| format!("{{link: {{from: us-east-1, to: eu-west-1}}, {effect}}}");
+    let on_node = |node, effect| format!("{{node: us-east-1/{node}, {effect}}}");
+    let slow_disks = [1, 2].map(|node| on_node(node, "slow_disk: {by_ms: 3000}"));
+    let no_majority = [1, 2].map(|node| on_node(node, "crash: {}"));
+    // A round trip takes 80 to 100 ms.
+    for (faults, expected_ms) in [
+        // The question, and the confirmation.
+        (vec![], 160..300),
+        // Neither.
+        (vec![link("cut: {}")], 0..50),
+        // The question until its limit, and no confirmation.
+        (vec![link("delay: {by_ms: 1000}")], 500..550),
+        // The question, and the confirmation until its limit.
+        (slow_disks.to_vec(), 580..700),
+        // The question until its limit, and the confirmation until the first check for a leader.
+        (no_majority.to_vec(), 550..600),
+    ] {
+        let took_ms = replicate_key_ms(&faults);
+        assert!(expected_ms.contains(&took_ms), "{took_ms} ms: {faults:?}");
+    }
+}
+
 #[test]
 fn a_narrow_link_makes_messages_wait_for_each_other() {
     let busy = |bytes_per_s: u64| {

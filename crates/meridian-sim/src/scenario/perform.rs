@@ -106,6 +106,7 @@ fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
     let mut clients = Clients::new(seed, names.len(), 0, BTreeSet::new());
     clients.all.clear();
     clients.heal_at_last = false;
+    clients.use_iam = false;
     let mut world = World::of(seed, names, clients, wanted.trace);
     for row in &mut world.distance_ms {
         row.fill(DISTANCE_MS);
@@ -115,6 +116,7 @@ fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
     nodes.for_each(|node| node.caught_up = true);
     if !scenario.invariants.is_empty() {
         world.judge.look_only_at(&scenario.invariants);
+        world.invariants.clone_from(&scenario.invariants);
     }
     if wanted.history {
         world.judge.keep_history();

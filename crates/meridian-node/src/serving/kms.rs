@@ -102,8 +102,20 @@ impl NodeKms {
         }
     }
 
+    /// The error for every request, if this node was removed from its region or has the wrong key.
+    fn refusal(&self) -> Option<CallError> {
+        let problem = self.node().directory.own_problem.get()?;
+        Some(CallError::Unavailable {
+            definite: true,
+            message: problem.message,
+        })
+    }
+
     /// The key that a caller may watch: one that it may describe.
     async fn watched(&self, caller: &Caller, key_id: String) -> Result<KeyRef, CallError> {
+        if let Some(refusal) = self.refusal() {
+            return Err(refusal);
+        }
         let request = Request::DescribeKey(DescribeKeyRequest {
             key_id: Some(key_id),
             ..Default::default()
@@ -210,6 +222,9 @@ impl NodeKms {
         caller: Caller,
         request: Request,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
+        if let Some(refusal) = self.refusal() {
+            return futures::future::ready(Err(refusal)).boxed();
+        }
         let services = &self.services;
         let operation = request.operation();
         let staleness = match operation.is_write() {
@@ -262,6 +277,9 @@ impl Kms for NodeKms {
         caller: Caller,
         request: QueryRequest,
     ) -> BoxFuture<'_, Result<String, IamError>> {
+        if let Some(problem) = self.node().directory.own_problem.get() {
+            return futures::future::ready(Err(IamError::unavailable(problem.message))).boxed();
+        }
         async move { iam::serve(&self.services, &caller, &request).await }.boxed()
     }
 

@@ -1,10 +1,13 @@
 //! An attestation document: a COSE_Sign1 message in CBOR, signed with the key of
 //! a certificate that comes with its chain.
 
-use super::AttestationRoot;
+use aws_lc_rs::signature::{ECDSA_P384_SHA384_FIXED, UnparsedPublicKey};
+use rustls_pki_types::CertificateDer;
+use webpki::EndEntityCert;
+
 use super::cbor::{self, Item};
-use super::certificate::Certificate;
-use super::enveloped;
+use super::root::AttestationRoot;
+use super::{chain, enveloped};
 use crate::Entropy;
 
 /// `ES384`, in a protected header `{1: -35}`.
@@ -56,13 +59,14 @@ impl Attested {
         let message = parts(document).ok_or(malformed)?;
         let payload = cbor::read(message.payload).ok_or(malformed)?;
         let leaf = payload.member("certificate").and_then(Item::bytes);
-        let leaf = leaf.and_then(Certificate::read).ok_or(malformed)?;
+        let leaf = CertificateDer::from(leaf.ok_or(malformed)?);
+        let leaf = EndEntityCert::try_from(&leaf).map_err(|_| malformed)?;
         let bundle = bundle(&payload).ok_or(malformed)?;
         let registers = registers(&payload).ok_or(malformed)?;
-        if !leads_to(root, &bundle, &leaf, now_ms) {
+        if !chain::is_trusted(root.der(), &bundle, &leaf, now_ms) {
             return Err(AttestationError::Untrusted);
         }
-        if !leaf.has_signed(&message.to_be_signed(), message.signature) {
+        if !message.is_signed_by(&leaf) {
             return Err(AttestationError::Signature);
         }
         let public_key = payload.member("public_key").and_then(Item::bytes);
@@ -109,6 +113,13 @@ fn parts(document: &[u8]) -> Option<Message<'_>> {
 }
 
 impl Message<'_> {
+    /// COSE signatures have a fixed length, and webpki reads only those in ASN.1.
+    fn is_signed_by(&self, certificate: &EndEntityCert<'_>) -> bool {
+        let key = certificate.subject_public_key_info();
+        let key = UnparsedPublicKey::new(&ECDSA_P384_SHA384_FIXED, key.as_ref());
+        key.verify(&self.to_be_signed(), self.signature).is_ok()
+    }
+
     /// The `Sig_structure` of RFC 9052.
     fn to_be_signed(&self) -> Vec<u8> {
         [
@@ -126,9 +137,10 @@ impl Message<'_> {
 }
 
 /// The chain from the root on, without the leaf.
-fn bundle<'a>(payload: &Item<'a>) -> Option<Vec<&'a [u8]>> {
+fn bundle<'a>(payload: &Item<'a>) -> Option<Vec<CertificateDer<'a>>> {
+    let certificate = |item: &Item<'a>| item.bytes().map(CertificateDer::from);
     match payload.member("cabundle")? {
-        Item::Array(items) => items.iter().map(Item::bytes).collect(),
+        Item::Array(items) => items.iter().map(certificate).collect(),
         _ => None,
     }
 }
@@ -148,22 +160,4 @@ fn registers(payload: &Item<'_>) -> Option<Vec<(u64, Vec<u8>)>> {
     };
     let registers: Vec<_> = pairs.iter().map(register).collect::<Option<_>>()?;
     (!registers.is_empty()).then_some(registers)
-}
-
-fn leads_to(root: &AttestationRoot, bundle: &[&[u8]], leaf: &Certificate<'_>, now_ms: i64) -> bool {
-    let Some((first, rest)) = bundle.split_first() else {
-        return false;
-    };
-    let Some(mut issuer) = Certificate::read(first).filter(|_| *first == root.der()) else {
-        return false;
-    };
-    let mut all_valid = issuer.is_valid_at(now_ms) && leaf.is_valid_at(now_ms);
-    for der in rest {
-        let Some(next) = Certificate::read(der).filter(|next| next.is_signed_by(&issuer)) else {
-            return false;
-        };
-        all_valid &= next.is_valid_at(now_ms);
-        issuer = next;
-    }
-    all_valid && leaf.is_signed_by(&issuer)
 }

@@ -3,7 +3,7 @@
 //! (AWS, "Nitro Enclaves attestation process").
 
 mod cbor;
-mod certificate;
+mod chain;
 mod document;
 mod enveloped;
 mod root;
@@ -11,5 +11,7 @@ mod root;
 pub use document::{AttestationError, Attested};
 pub use root::{AttestationRoot, AttestationRootError};
 
+#[cfg(test)]
+mod chain_tests;
 #[cfg(test)]
 mod tests;

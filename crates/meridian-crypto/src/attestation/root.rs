@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::certificate::Certificate;
+use super::chain;
 
 /// A self-signed certificate that is trusted. AWS's own is not built in: nobody
 /// outside of AWS could make a document that leads back to it.
@@ -28,8 +28,7 @@ impl AttestationRoot {
             .take_while(|line| !line.starts_with("-----"))
             .collect();
         let der = STANDARD.decode(body).map_err(|_| AttestationRootError)?;
-        let certificate = Certificate::read(&der).ok_or(AttestationRootError)?;
-        if !certificate.is_signed_by(&certificate) {
+        if !chain::is_root(&der) {
             return Err(AttestationRootError);
         }
         Ok(AttestationRoot(der))

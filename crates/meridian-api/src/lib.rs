@@ -1,74 +1,51 @@
-//! Speaks AWS JSON 1.1 and gRPC with clients. Both call one [`Kms`] trait.
+//! Serves AWS JSON 1.1, gRPC and AWS's query protocol. All three call the [`Kms`] trait.
 //!
-//! A [`Front`] serves all regions of a [`Cluster`], or one. For each request it finds the operation
-//! in the table of `meridian-kms`, finds out who calls which region (`authentication`, `sigv4`, or
-//! gRPC metadata), decodes the request, checks AWS's limits, calls [`Kms::call`], and encodes the
-//! answer. An error from the region is a [`CallError`], and `error.rs` has the table of all codes.
+//! An [`ApiConfig`] builds a [`Port`] for all regions of a [`Cluster`], or for one, and [`serve()`]
+//! runs it. Every request to KMS, IAM or STS passes through `protocol/kms_api.rs`, which has it
+//! authenticated, decoded, validated and executed, and writes its audit record before the response
+//! is sent. Requests about the cluster itself, such as faults, go to an [`Administration`].
 //!
-//! What is about the cluster itself, such as faults, is an [`Administration`].
-//!
-//! If there is an [`Auditor`], it gets a CloudTrail record of each request before the answer is
-//! sent (`trail`, `cloud_trail`). If the record cannot be written, the request is refused
-//! (`unwritten`).
+//! Each folder uses only those before it: `error`, `request`, `backend`, `auth`, `limits`, `audit`,
+//! `observe`, `protocol`, `routing`, `server`.
 //!
 //! There are no rules about keys here, no Raft and no disk.
 
-mod addressee;
-mod admin_error;
-mod administration;
-mod arrivals;
 mod audit;
-mod authentication;
-mod aws_json;
-mod aws_query;
-mod browser;
-pub mod cloud_trail;
-mod crowd;
-mod default_reason;
-mod door;
+mod auth;
+mod backend;
 mod error;
-mod error_size;
-pub mod event_bridge;
-mod front;
-mod grpc;
-mod head_deadline;
-mod kms;
-mod machine_clock;
-mod observer;
-mod other_region;
-mod other_services;
-mod port;
-mod presigned;
-mod query_call;
-mod quota;
-mod refusal;
-mod request_body;
-mod request_id;
-mod request_record;
-mod serve;
-mod sigv4;
-mod socket;
-mod throttle;
-mod trail;
-mod unfinished;
-mod unwritten;
-mod user_identity;
+mod limits;
+mod observe;
+mod protocol;
+mod request;
+mod routing;
+mod server;
 
-pub use admin_error::AdminError;
-pub use administration::{Administration, AdministrativeCall, Judge};
-pub use arrivals::{Arrival, Arrivals, clients};
-pub use audit::{AuditContext, Auditor};
-pub use authentication::Authentication;
-pub use browser::is_name_of_any_site;
-pub use crowd::Crowd;
-pub use error::CallError;
-pub use front::{Cluster, Front, FrontOptions, Scope};
-pub use kms::Kms;
-pub use machine_clock::machine_now_ms;
-pub use observer::{Observer, RefusedCall};
-pub use other_services::OtherServices;
-pub use port::{HOME, Port};
-pub use request_record::RequestRecord;
-pub use serve::serve;
-pub use socket::{Duplex, Socket};
-pub use throttle::Throttle;
+pub use audit::auditor::Auditor;
+pub use audit::{cloud_trail, event_bridge};
+pub use auth::authentication::Authentication;
+pub use backend::cluster::Cluster;
+pub use backend::kms::{AuditContext, Kms};
+pub use backend::machine_clock::machine_now_ms;
+pub use backend::regions::Scope;
+pub use error::admin_error::AdminError;
+pub use error::call_error::CallError;
+pub use limits::throttle::Throttle;
+pub use observe::observer::{Observer, RefusedCall};
+pub use observe::request_record::RequestRecord;
+pub use routing::administration::{Administration, AdministrativeCall, Authorizer};
+pub use routing::config::{ApiConfig, ApiOptions};
+pub use routing::cors::is_domain_name;
+pub use routing::other_services::OtherServices;
+pub use routing::port::{CONSOLE_PATH, Port};
+pub use server::connection::{Connection, Connections, accept_clients};
+pub use server::connection_limiter::ConnectionLimiter;
+pub use server::serve::serve;
+pub use server::socket::{Duplex, Socket};
+
+// Earlier names.
+pub use self::{
+    ApiConfig as Front, ApiOptions as FrontOptions, Authorizer as Judge, CONSOLE_PATH as HOME,
+    Connection as Arrival, ConnectionLimiter as Crowd, Connections as Arrivals,
+    accept_clients as clients, is_domain_name as is_name_of_any_site,
+};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use axum::Router;
 use clap::Subcommand;
-use meridian_api::Crowd;
+use meridian_api::ConnectionLimiter;
 use meridian_kms::RegionName;
 use meridian_node::{RunningCluster, UpOptions};
 use tokio::io::AsyncReadExt as _;
@@ -96,7 +96,7 @@ async fn serve(router: Router) -> anyhow::Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     println!("{LISTENS_AT} {}", listener.local_addr()?);
     println!("{READY}");
-    let clients = meridian_api::clients(listener, Crowd::new(10_000), None);
+    let clients = meridian_api::accept_clients(listener, ConnectionLimiter::new(10_000), None);
     meridian_api::serve(clients, router.into(), Box::pin(end_of_input())).await;
     Ok(())
 }

@@ -20,7 +20,8 @@ use futures::stream::{BoxStream, StreamExt as _};
 use http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
 use meridian_api::{
-    Administration, Auditor, Authentication, CallError, Cluster, Front, Kms, Observer, Port, Scope,
+    Administration, ApiConfig, Auditor, Authentication, CallError, Cluster, Kms, Observer, Port,
+    Scope,
 };
 use meridian_iam::signature::{Signature, SignedRequest, amz_date};
 use meridian_iam::{AccessKey, Directory, Identity, Principal};
@@ -116,7 +117,7 @@ static FRONT: LazyLock<Port> = LazyLock::new(|| {
     ));
     let key = AccessKey::new(identity, Zeroizing::new(SECRET.into()), None);
     directory.add_access_key(ACCESS_KEY_ID, key);
-    let front = Front {
+    let front = ApiConfig {
         cluster: Arc::new(Silent),
         scope: Scope::Cluster,
         authentication: Authentication::Enforced {

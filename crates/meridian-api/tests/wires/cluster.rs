@@ -9,8 +9,8 @@ use axum::Router;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, StreamExt};
 use meridian_api::{
-    Administration, Auditor, Authentication, CallError, Cluster, Front, Kms, Observer, Port, Scope,
-    Throttle,
+    Administration, AdministrativeCall, ApiConfig, Auditor, Authentication, CallError, Cluster,
+    Kms, Observer, Port, Scope, Throttle,
 };
 use meridian_kms::{Caller, RegionName, Request, Response};
 use meridian_proto::v1;
@@ -190,7 +190,7 @@ impl FakeCluster {
 
     fn port(self: &Arc<Self>, scope: Scope, authentication: Authentication, more: Router) -> Port {
         let observer = self.log.clone();
-        Front {
+        ApiConfig {
             cluster: self.clone(),
             scope,
             authentication,
@@ -200,7 +200,21 @@ impl FakeCluster {
             is_recorded: false,
             options: Default::default(),
         }
-        .port(Administration::default(), more)
+        .port(administration(), more)
+    }
+}
+
+/// One audited route, `POST /faults`, which every caller may use.
+fn administration() -> Administration {
+    Administration {
+        routes: Router::new().route("/faults", axum::routing::post(async || "added")),
+        find: |_, _| {
+            Some(AdministrativeCall {
+                name: "AddFault",
+                action: Some("meridian:InjectFault"),
+            })
+        },
+        judge: Arc::new(|_, _| Ok(())),
     }
 }
 

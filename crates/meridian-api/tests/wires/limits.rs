@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::{StreamExt as _, stream};
 use http::Version;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use meridian_api::Crowd;
+use meridian_api::ConnectionLimiter;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -22,10 +22,13 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const HEAD: &str = "POST / HTTP/1.1\r\nHost: kms\r\nContent-Type: application/x-amz-json-1.1\r\n\
                     X-Amz-Target: TrentService.ListKeys\r\nContent-Length: 2\r\n";
 
-async fn with_room_for(clients: usize) -> (SocketAddr, Crowd) {
-    let (port, crowd) = (cluster(&["eu-west-1"], answer).front(), Crowd::new(clients));
-    let (address, _) = serve_for(crowd.clone(), port, std::future::pending()).await;
-    (address, crowd)
+async fn with_room_for(clients: usize) -> (SocketAddr, ConnectionLimiter) {
+    let (port, limiter) = (
+        cluster(&["eu-west-1"], answer).front(),
+        ConnectionLimiter::new(clients),
+    );
+    let (address, _) = serve_for(limiter.clone(), port, std::future::pending()).await;
+    (address, limiter)
 }
 
 async fn begin(address: SocketAddr, text: &str) -> TcpStream {
@@ -51,24 +54,24 @@ async fn is_served(address: SocketAddr) -> bool {
     timeout(PATIENCE, asked).await.unwrap().status() == 200
 }
 
-fn dropped(crowd: &Crowd, why: &str) -> u64 {
-    crowd.dropped().iter().find(|it| it.0 == why).unwrap().1
+fn dropped(limiter: &ConnectionLimiter, why: &str) -> u64 {
+    limiter.dropped().iter().find(|it| it.0 == why).unwrap().1
 }
 
 #[tokio::test]
 async fn idle_clients_make_room_for_one_that_asks() {
-    let (address, crowd) = with_room_for(8).await;
+    let (address, limiter) = with_room_for(8).await;
     let mut idle = Vec::new();
     for _ in 0..8 {
         idle.push(begin(address, "").await);
     }
     assert!(is_served(address).await);
-    assert!(dropped(&crowd, "idle") > 0);
+    assert!(dropped(&limiter, "idle") > 0);
 }
 
 #[tokio::test]
 async fn a_begun_request_has_a_time_limit_and_an_idle_connection_has_none() {
-    let (address, crowd) = with_room_for(100).await;
+    let (address, limiter) = with_room_for(100).await;
     let mut in_head = begin(address, HEAD).await;
     let mut in_body = begin(address, &format!("{HEAD}\r\n{{")).await;
     let whole = format!("{HEAD}\r\n{{}}");
@@ -81,14 +84,17 @@ async fn a_begun_request_has_a_time_limit_and_an_idle_connection_has_none() {
 
     assert_eq!(next(&mut in_head).await, "");
     assert!(next(&mut in_body).await.contains("RequestTimeoutException"));
-    assert_eq!((dropped(&crowd, "slow"), crowd.unfinished_bytes()), (2, 0));
+    assert_eq!(
+        (dropped(&limiter, "slow"), limiter.unfinished_bytes()),
+        (2, 0)
+    );
     idle.write_all(whole.as_bytes()).await.unwrap();
     assert!(next(&mut idle).await.contains("MissingAuthenticationToken"));
 }
 
 #[tokio::test]
 async fn small_bodies_without_an_end_add_up_and_lock_nobody_out() {
-    let (address, crowd) = with_room_for(100).await;
+    let (address, limiter) = with_room_for(100).await;
     let io = TokioIo::new(TcpStream::connect(address).await.unwrap());
     let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), io);
     let (mut sender, connection) = handshake.await.unwrap();
@@ -103,14 +109,14 @@ async fn small_bodies_without_an_end_add_up_and_lock_nobody_out() {
     let mut begun: stream::FuturesUnordered<_> = begun.collect();
 
     assert_eq!(begun.next().await.unwrap().unwrap().status(), 408);
-    assert!(dropped(&crowd, "no_room") > 0);
-    assert!(crowd.unfinished_bytes() <= 64 << 20);
+    assert!(dropped(&limiter, "no_room") > 0);
+    assert!(limiter.unfinished_bytes() <= 64 << 20);
     assert!(is_served(address).await);
 }
 
 #[tokio::test]
 async fn a_body_in_tiny_parts_counts_for_the_buffers_that_they_hold() {
-    let (address, crowd) = with_room_for(100).await;
+    let (address, limiter) = with_room_for(100).await;
     let head = HEAD.replace("Content-Length: 2", "Transfer-Encoding: chunked");
     let parts = "1\r\n \r\n".repeat(8200);
     let mut stranger = begin(address, &format!("{head}\r\n{parts}")).await;
@@ -119,5 +125,5 @@ async fn a_body_in_tiny_parts_counts_for_the_buffers_that_they_hold() {
             .await
             .contains("RequestTimeoutException")
     );
-    assert_eq!(dropped(&crowd, "no_room"), 1);
+    assert_eq!(dropped(&limiter, "no_room"), 1);
 }

@@ -9,5 +9,6 @@ mod browser;
 mod cluster;
 mod grpc;
 mod limits;
+mod one_record;
 mod ports;
 mod signatures;

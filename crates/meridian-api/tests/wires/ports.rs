@@ -1,7 +1,7 @@
 //! Real connections: both HTTP versions on one port, shutdown, large bodies,
 //! and a router merged into the front's.
 
-use meridian_api::{Crowd, Port};
+use meridian_api::{ConnectionLimiter, Port};
 use std::net::SocketAddr;
 
 use axum::Router;
@@ -23,18 +23,18 @@ pub async fn serve(
     port: Port,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> (SocketAddr, JoinHandle<()>) {
-    serve_for(Crowd::new(10_000), port, shutdown).await
+    serve_for(ConnectionLimiter::new(10_000), port, shutdown).await
 }
 
-/// The same for this crowd.
+/// The same for this limiter.
 pub async fn serve_for(
-    crowd: Crowd,
+    limiter: ConnectionLimiter,
     port: Port,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> (SocketAddr, JoinHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let clients = meridian_api::clients(listener, crowd, None);
+    let clients = meridian_api::accept_clients(listener, limiter, None);
     let serving = meridian_api::serve(clients, port, Box::pin(shutdown));
     (address, tokio::spawn(serving))
 }

@@ -1,0 +1,212 @@
+//! `Authentication`: whether signatures are verified, and their verification.
+
+use std::sync::Arc;
+
+use http::header::HOST;
+use http::request::Parts;
+use meridian_iam::signature::SignedRequest;
+use meridian_iam::{AccessKey, Directory, PrincipalKind};
+use meridian_kms::iam::{Holder as HeldBy, IssuedKey};
+use meridian_kms::{AccountId, Caller, RegionName};
+
+use crate::auth::sigv4::Credential;
+use crate::backend::machine_clock::machine_now_ms;
+use crate::error::protocol_error::ProtocolError;
+
+const TOKEN: &str = "x-amz-security-token";
+
+/// How callers prove who they are.
+#[derive(Clone)]
+pub enum Authentication {
+    /// Any signature is accepted, and only names the caller and the region.
+    Open,
+    /// By Signature Version 4 with an access key of the directory.
+    Enforced {
+        /// The known identities and their access keys.
+        directory: Arc<Directory>,
+        /// The clock for signatures, in milliseconds since the Unix epoch. It is never a region's,
+        /// which a test may advance.
+        now_ms: fn() -> i64,
+    },
+}
+
+impl Authentication {
+    /// By an access key of this directory, at the time of this machine.
+    pub fn enforced(directory: Arc<Directory>) -> Authentication {
+        Authentication::Enforced {
+            directory,
+            now_ms: machine_now_ms,
+        }
+    }
+
+    /// The role that an access key's session is of, if it is one of a session.
+    pub(crate) fn role_arn(&self, access_key_id: &str) -> Option<&str> {
+        let Authentication::Enforced { directory, .. } = self else {
+            return None;
+        };
+        let key = directory.access_key(access_key_id)?;
+        match &key.identity().principal.kind {
+            PrincipalKind::RoleSession { role_arn } => Some(role_arn),
+            PrincipalKind::Root
+            | PrincipalKind::User { .. }
+            | PrincipalKind::FederatedUser
+            | PrincipalKind::Service { .. } => None,
+        }
+    }
+
+    /// The clock for signatures.
+    pub(crate) fn now_ms(&self) -> i64 {
+        match self {
+            Authentication::Open => machine_now_ms(),
+            Authentication::Enforced { now_ms, .. } => now_ms(),
+        }
+    }
+
+    /// Finds whose credential it is.
+    ///
+    /// # Errors
+    /// UnrecognizedClientException.
+    pub(crate) fn holder(
+        &self,
+        credential: &Credential<'_>,
+        default_account: AccountId,
+    ) -> Result<Holder<'_>, ProtocolError> {
+        match self {
+            Authentication::Open => {
+                credential.check_access_key()?;
+                Ok(Holder::Anybody { default_account })
+            }
+            Authentication::Enforced { directory, now_ms } => {
+                let key = directory.access_key(credential.access_key_id);
+                Ok(Holder::Known {
+                    key: key.ok_or(ProtocolError::UnrecognizedClient)?,
+                    now_ms: now_ms(),
+                })
+            }
+        }
+    }
+}
+
+/// The owner of a credential, before the signature is verified.
+pub(crate) enum Holder<'a> {
+    Anybody {
+        default_account: AccountId,
+    },
+    Known {
+        key: &'a AccessKey,
+        now_ms: i64,
+    },
+    /// This cluster's IAM or STS issued it, and the signature is already verified.
+    Issued(Caller),
+}
+
+/// The session token of a request.
+pub(crate) fn token(head: &Parts) -> Option<&str> {
+    head.headers.get(TOKEN)?.to_str().ok()
+}
+
+/// The caller of an access key that looks like one from this cluster's IAM or STS. `None` if it was
+/// issued elsewhere.
+///
+/// # Errors
+/// The key cannot be used, or the request was not signed with its secret.
+pub(crate) fn issued(
+    key: IssuedKey,
+    credential: &Credential<'_>,
+    (head, body): (&Parts, &[u8]),
+    now_ms: i64,
+) -> Result<Option<Caller>, ProtocolError> {
+    let sent = Sent::new(head, body);
+    let verified = key
+        .secret
+        .verify(&credential.signature(), &sent.request(), now_ms);
+    match key.holder {
+        HeldBy::Known(caller) => verified.map(|()| Some(caller)).map_err(Into::into),
+        HeldBy::Refused(error) => Err(error.into()),
+        // Only this cluster knows the secret: the key was deleted, or is not known here yet.
+        HeldBy::Unknown if verified.is_ok() => Err(ProtocolError::UnrecognizedClient),
+        HeldBy::Unknown => Ok(None),
+    }
+}
+
+impl Holder<'_> {
+    /// Who calls.
+    ///
+    /// # Errors
+    /// The request was not signed with the holder's secret, or not today, or
+    /// lacks the token of a session.
+    pub(crate) fn caller(
+        &self,
+        credential: &Credential<'_>,
+        region: &RegionName,
+        (head, body): (&Parts, &[u8]),
+        request_id: &str,
+    ) -> Result<Caller, ProtocolError> {
+        let (key, now_ms) = match self {
+            Holder::Anybody { default_account } => {
+                return Ok(credential.caller(*default_account, region, request_id));
+            }
+            Holder::Issued(caller) => {
+                return Ok(Caller {
+                    request_id: request_id.to_owned(),
+                    ..caller.clone()
+                });
+            }
+            Holder::Known { key, now_ms } => (key, now_ms),
+        };
+        let sent = Sent::new(head, body);
+        let request = sent.request();
+        key.secret()
+            .verify(&credential.signature(), &request, *now_ms)?;
+        key.check_token(token(head), *now_ms)?;
+        let principal = &key.identity().principal;
+        Ok(Caller {
+            account: principal
+                .account
+                .parse()
+                .map_err(|_| ProtocolError::UnrecognizedClient)?,
+            principal: principal.arn.clone(),
+            request_id: request_id.to_owned(),
+            invocation: None,
+            client: Default::default(),
+            issued: None,
+        })
+    }
+}
+
+/// A request as its sender signed it.
+struct Sent<'a> {
+    head: &'a Parts,
+    headers: Vec<(&'a str, &'a [u8])>,
+    body: &'a [u8],
+}
+
+impl<'a> Sent<'a> {
+    fn new(head: &'a Parts, body: &'a [u8]) -> Sent<'a> {
+        let each = head.headers.iter();
+        let mut headers: Vec<(&str, &[u8])> = each
+            .map(|(name, value)| (name.as_str(), value.as_bytes()))
+            .collect();
+        // HTTP/2 has the host in the request line.
+        if !head.headers.contains_key(HOST)
+            && let Some(authority) = head.uri.authority()
+        {
+            headers.push(("host", authority.as_str().as_bytes()));
+        }
+        Sent {
+            head,
+            headers,
+            body,
+        }
+    }
+
+    fn request(&self) -> SignedRequest<'_> {
+        SignedRequest {
+            method: self.head.method.as_str(),
+            path: self.head.uri.path(),
+            query: self.head.uri.query().unwrap_or_default(),
+            headers: &self.headers,
+            body: self.body,
+        }
+    }
+}

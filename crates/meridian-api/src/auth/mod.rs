@@ -1,0 +1,6 @@
+//! Finds a request's caller and region from its signature.
+
+pub(crate) mod authentication;
+pub(crate) mod authenticator;
+pub(crate) mod presigned;
+pub(crate) mod sigv4;

@@ -1,0 +1,33 @@
+//! `Cluster`: the regions that a process can call.
+
+use std::sync::Arc;
+
+use meridian_kms::RegionName;
+use meridian_kms::iam::IssuedKey;
+
+use crate::backend::kms::Kms;
+
+/// The regions that can be called.
+pub trait Cluster: Send + Sync + 'static {
+    /// The region with this name, if the cluster has it.
+    fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)>;
+
+    /// The names of all regions.
+    fn regions(&self) -> Vec<String>;
+
+    /// The region that serves IAM, and STS for regions that the cluster lacks.
+    fn home(&self) -> Option<Arc<dyn Kms>> {
+        let (_, kms) = self.region(self.regions().first()?)?;
+        Some(kms)
+    }
+
+    /// Looks up an access key that this cluster's IAM or STS issued, as a region knows it.
+    fn holder(
+        &self,
+        _region: &str,
+        _access_key_id: &str,
+        _token: Option<&str>,
+    ) -> Option<IssuedKey> {
+        None
+    }
+}

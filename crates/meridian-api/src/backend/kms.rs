@@ -1,0 +1,66 @@
+//! `Kms`: one region, in this process or another.
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use meridian_kms::iam::{IamError, QueryRequest};
+use meridian_kms::{Caller, Request, Response};
+use meridian_proto::v1::KeySetState;
+
+use crate::error::call_error::CallError;
+
+/// What a region adds to the audit record of a request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AuditContext {
+    /// The ARNs of the keys that the request is about.
+    pub keys: Vec<String>,
+    /// Whether AWS omits the IDs of this key's material from the record.
+    pub hides_materials: bool,
+}
+
+/// One region, ready to be called.
+pub trait Kms: Send + Sync + 'static {
+    /// Executes a request whose constraints are already checked.
+    ///
+    /// Dropping the future does not undo the request.
+    ///
+    /// # Errors
+    /// AWS's error, or one of the cluster, such as a missing leader.
+    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>>;
+
+    /// The region's time in milliseconds since the Unix epoch; none if the region is elsewhere.
+    fn now_ms(&self) -> Option<i64> {
+        None
+    }
+
+    /// What the region adds to the audit record. Called before the request is executed.
+    fn seen(&self, _caller: &Caller, _request: &Request) -> AuditContext {
+        AuditContext::default()
+    }
+
+    /// The ARN of the key that a request is about, for the request log.
+    fn key_arn(&self, _caller: &Caller, _request: &Request) -> Option<String> {
+        None
+    }
+
+    /// Executes a request to IAM or STS, and returns the members of the response in XML.
+    ///
+    /// # Errors
+    /// AWS's error.
+    fn query(
+        &self,
+        _caller: Caller,
+        _request: QueryRequest,
+    ) -> BoxFuture<'_, Result<String, IamError>> {
+        async { Err(IamError::unavailable("IAM is not served here")) }.boxed()
+    }
+
+    /// The state of a key set as this region sees it: at once, and again after
+    /// every change. An empty `key_id` means every key of the region. The
+    /// stream ends after an error, or when the watched key is gone.
+    fn watch_key_set(
+        &self,
+        caller: Caller,
+        key_id: String,
+    ) -> BoxStream<'static, Result<KeySetState, CallError>>;
+}

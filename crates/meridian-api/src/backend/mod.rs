@@ -1,0 +1,6 @@
+//! What the API needs from the process that runs it: regions and a clock.
+
+pub(crate) mod cluster;
+pub(crate) mod kms;
+pub(crate) mod machine_clock;
+pub(crate) mod regions;

@@ -1,0 +1,185 @@
+//! What the request log keeps of one request: never a plaintext, a ciphertext or key material.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::time::Instant;
+
+use http::HeaderMap;
+use http::header::{AUTHORIZATION, USER_AGENT};
+use meridian_kms::{Caller, Reason, ReasonKind, Request, Response};
+use meridian_proto::MemberValue;
+use serde::{Deserialize, Serialize};
+
+use crate::auth::sigv4::Credential;
+use crate::backend::kms::Kms;
+use crate::backend::machine_clock::machine_now_ms;
+use crate::observe::default_reason::default_reason;
+
+/// Meridian's own console names itself in this header.
+const CLIENT: &str = "x-meridian-client";
+
+// Limits that keep a record small whatever a client sends.
+const NAME_BYTES_MAX: usize = 256;
+const TEXT_BYTES_MAX: usize = 2048;
+const CONTEXT_BYTES_MAX: usize = 2048;
+const CONTEXT_PAIRS_MAX: usize = 32;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RequestRecord {
+    /// The request ID.
+    pub id: String,
+    /// When the request ended, by the machine's clock.
+    pub time_ms: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
+    /// The ARN of the principal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_agent: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client: Option<String>,
+    pub operation: String,
+    /// The key as the request named it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_arn: Option<String>,
+    /// For ReEncrypt, that of the source.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub encryption_context: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub destination_encryption_context: BTreeMap<String, String>,
+    /// `ok`, `Cancelled` or the error code.
+    pub result: String,
+    /// The error text that the client got.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    pub latency_ms: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<Reason>,
+    /// A hash of the ciphertext that the request decrypts.
+    #[serde(skip)]
+    pub input_hash: Option<u64>,
+    /// A hash of the ciphertext in the response.
+    #[serde(skip)]
+    pub output_hash: Option<u64>,
+}
+
+impl RequestRecord {
+    /// What the headers say, which is all that is known of a request that fails authentication.
+    pub(crate) fn begin(request_id: &str, headers: &HeaderMap) -> Box<RequestRecord> {
+        let header = |name: &str| headers.get(name)?.to_str().ok().map(short_name);
+        let credential = Credential::parse(headers.get(AUTHORIZATION)).ok();
+        Box::new(RequestRecord {
+            id: request_id.to_owned(),
+            region: credential.map(|it| short_name(it.region)),
+            user_agent: header(USER_AGENT.as_str()),
+            client: header(CLIENT),
+            ..RequestRecord::default()
+        })
+    }
+
+    pub(crate) fn set_caller(&mut self, caller: &Caller) {
+        self.caller = Some(short_name(&caller.principal));
+    }
+
+    pub(crate) fn set_request(&mut self, kms: &dyn Kms, caller: &Caller, request: &Request) {
+        self.set_caller(caller);
+        let named = request.named_keys().next();
+        self.key_id = named.or(request.text_member("AliasName")).map(short_name);
+        self.key_arn = kms.key_arn(caller, request);
+        let context = |member| match request.member(member) {
+            Some(MemberValue::Map(context)) => Some(short_context(context)),
+            _ => None,
+        };
+        let source = context("EncryptionContext").or_else(|| context("SourceEncryptionContext"));
+        self.encryption_context = source.unwrap_or_default();
+        self.destination_encryption_context =
+            context("DestinationEncryptionContext").unwrap_or_default();
+        self.input_hash = request.ciphertext().map(hash);
+    }
+
+    pub(crate) fn set_response(&mut self, response: &Response) {
+        if self.key_arn.is_none() {
+            self.key_arn = response.named_keys().into_iter().next();
+        }
+        self.output_hash = response.ciphertext().map(hash);
+    }
+
+    pub(crate) fn set_error(&mut self, message: Option<&str>, reason: Option<&Reason>) {
+        self.message = message.map(|it| shortened(it, TEXT_BYTES_MAX));
+        self.reason = reason.map(|it| Reason::new(it.kind, shortened(&it.text, TEXT_BYTES_MAX)));
+    }
+
+    /// Completes the record. `region` is empty if the request did not reach one.
+    pub(crate) fn end(&mut self, region: &str, operation: &str, result: &str, started: Instant) {
+        if !region.is_empty() {
+            self.region = Some(region.to_owned());
+        }
+        self.operation = short_name(operation);
+        self.result = short_name(result);
+        self.time_ms = machine_now_ms();
+        self.latency_ms = (started.elapsed().as_secs_f64() * 1e6).round() / 1e3;
+        if self.has_failed() && self.reason.is_none() {
+            let (region, message) = (self.region.as_deref(), self.message.as_deref());
+            self.reason = Some(default_reason(result, region, message));
+        }
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.result != "ok"
+    }
+
+    pub fn reason_kind(&self) -> Option<ReasonKind> {
+        self.reason.as_ref().map(|it| it.kind)
+    }
+}
+
+fn hash(ciphertext: &[u8]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    ciphertext.hash(&mut hasher);
+    hasher.finish()
+}
+
+fn short_name(text: &str) -> String {
+    shortened(text, NAME_BYTES_MAX)
+}
+
+fn shortened(text: &str, bytes_max: usize) -> String {
+    if text.len() <= bytes_max {
+        return text.to_owned();
+    }
+    let end = (0..=bytes_max).rfind(|it| text.is_char_boundary(*it));
+    format!("{}…", &text[..end.unwrap_or(0)])
+}
+
+/// The first pairs of an encryption context, and one more that counts the others.
+fn short_context(context: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let (mut short, mut bytes) = (BTreeMap::new(), 0);
+    for (index, (name, value)) in context.iter().enumerate() {
+        if index == CONTEXT_PAIRS_MAX || bytes > CONTEXT_BYTES_MAX {
+            short.insert("…".into(), format!("{} more", context.len() - index));
+            break;
+        }
+        let (name, value) = (short_name(name), short_name(value));
+        bytes += name.len() + value.len();
+        short.insert(name, value);
+    }
+    short
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_huge_encryption_context_is_shortened_between_characters() {
+        let context = (0..1000).map(|it| (format!("{it:04}"), format!("x{}", "é".repeat(1000))));
+        let short = short_context(&context.collect());
+        assert!(serde_json::to_string(&short).unwrap().len() < 3000);
+        assert!(short["0000"].ends_with("é…"));
+        assert_eq!(short["…"], format!("{} more", 1001 - short.len()));
+    }
+}

@@ -1,0 +1,24 @@
+//! The sender of a request, as policies and the audit log see it.
+
+use std::net::IpAddr;
+
+use http::header::{REFERER, USER_AGENT};
+use http::{Extensions, HeaderMap};
+use meridian_kms::ClientInfo;
+
+use crate::request::header::ascii;
+
+/// A request extension with the address of the client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClientAddress(pub(crate) IpAddr);
+
+/// The values of the condition keys that describe the client.
+pub(crate) fn client_info(headers: &HeaderMap, extensions: &Extensions) -> ClientInfo {
+    let text = |name| ascii(headers.get(name)?).map(Box::from);
+    ClientInfo {
+        address: extensions.get::<ClientAddress>().map(|it| it.0),
+        user_agent: text(USER_AGENT),
+        referer: text(REFERER),
+        signed_region: None,
+    }
+}

@@ -200,7 +200,10 @@ impl Server {
     }
 
     /// Waits until the process has done what it does after its start.
-    async fn rest(&self) -> anyhow::Result<()> {
+    ///
+    /// # Errors
+    /// It stays busy.
+    pub async fn rest(&self) -> anyhow::Result<()> {
         let until = Instant::now() + STEP_TIME_MAX;
         while Instant::now() < until {
             let before = process::cpu_micros(self.pid)?;

@@ -3,25 +3,26 @@
 use bytes::Bytes;
 use serde_json::{Value, json};
 
-use super::json_wire::{REGION, encrypt_body};
+use super::json_wire::{REGION, encrypt_load};
 use crate::Effort;
 use crate::http1::Http1;
-use crate::load::{Load, take_turns};
+use crate::load::take_turns;
 use crate::report::{Report, Row, Target};
 use crate::server::Server;
-use crate::signed::post;
 
 const OTHER_REGION: &str = "eu-west-1";
 const FAULTS: u64 = 1_000;
-const CONNECTIONS: usize = 16;
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     let mut servers = Vec::new();
     for faults in [FAULTS, 1, 0] {
         servers.push(with_faults(faults).await?);
     }
-    let mut many = load(&servers[0]).await?;
-    let (mut one, mut none) = (load(&servers[1]).await?, load(&servers[2]).await?);
+    let mut many = encrypt_load(&servers[0]).await?;
+    let (mut one, mut none) = (
+        encrypt_load(&servers[1]).await?,
+        encrypt_load(&servers[2]).await?,
+    );
     let rounds = take_turns(effort, &mut [&mut many, &mut one, &mut none]).await?;
     for (name, other, target) in [("one", 1, Some(1.2)), ("none", 2, None)] {
         report.row(Row {
@@ -53,13 +54,4 @@ fn add_fault(address: &str, fault: &Value) -> Bytes {
     let body = fault.to_string();
     let head = format!("Host: {address}\r\nContent-Length: {}", body.len());
     format!("POST /chaos/faults HTTP/1.1\r\n{head}\r\n\r\n{body}").into()
-}
-
-async fn load(server: &Server) -> anyhow::Result<Load<Http1>> {
-    let request = post(REGION, "Encrypt", &encrypt_body(server).await?);
-    let mut clients = Vec::new();
-    for _ in 0..CONNECTIONS {
-        clients.push(Http1::connect(server.address(), request.clone()).await?);
-    }
-    Ok(Load::new(clients, vec![server.pid()]))
 }

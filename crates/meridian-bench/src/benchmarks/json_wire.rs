@@ -1,6 +1,6 @@
-//! Encrypt and Decrypt over AWS JSON, against a null POST on the same stack: a
-//! handler of axum's, whose routes the product's own `POST /` does not take.
-//! Both sides get the same request, with the headers that an SDK sends.
+//! Encrypt and Decrypt over AWS JSON, against an axum handler on the same HTTP stack that does
+//! nothing (`null`), or only parses and encrypts (`floor`). Both sides get the same request, with
+//! the headers that an SDK sends.
 
 use anyhow::Context as _;
 use base64::Engine as _;
@@ -23,17 +23,24 @@ pub(super) const REGION: &str = "us-east-1";
 /// Bytes to encrypt.
 const PLAINTEXT: [u8; 256] = [b'p'; 256];
 
-/// Connections, each with one request under way.
-const CONNECTIONS: [usize; 3] = [1, 8, 64];
+/// The usual load. Each connection has one request in flight.
+pub(super) const CONNECTIONS: usize = 16;
+
+/// Numbers of connections, each with the lowest acceptable ratio if it has a target.
+type Cases = [(usize, Option<f64>)];
+
+const AGAINST_NULL: &Cases = &[(1, None), (8, None), (64, Some(0.6))];
+const AGAINST_FLOOR: &Cases = &[(CONNECTIONS, Some(0.9)), (64, Some(0.85))];
 
 /// Measures Encrypt.
 pub async fn encrypt(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     let data = data_directory()?;
     let server = Server::cluster(&[REGION], 3, data.path()).await?;
     let request = post(REGION, "Encrypt", &encrypt_body(&server).await?);
-    compare(effort, report, &server, request.clone()).await?;
+    let null = ("null", Server::null().await?);
+    compare(effort, report, &server, null, AGAINST_NULL, &request).await?;
     let floor = ("floor", Server::floor().await?);
-    take_turns_with(effort, report, &server, &floor, (64, 0.85), request).await
+    compare(effort, report, &server, floor, AGAINST_FLOOR, &request).await
 }
 
 /// Measures Decrypt.
@@ -47,11 +54,13 @@ pub async fn decrypt(effort: &Effort, report: &mut Report) -> anyhow::Result<()>
         "CiphertextBlob": encrypted["CiphertextBlob"].as_str().context("no ciphertext")?,
         "EncryptionContext": body["EncryptionContext"],
     });
-    compare(effort, report, &server, post(REGION, "Decrypt", &body)).await
+    let request = post(REGION, "Decrypt", &body);
+    let null = ("null", Server::null().await?);
+    compare(effort, report, &server, null, AGAINST_NULL, &request).await
 }
 
 /// A request with a small encryption context, for a new key.
-pub(super) async fn encrypt_body(server: &Server) -> anyhow::Result<Value> {
+async fn encrypt_body(server: &Server) -> anyhow::Result<Value> {
     let mut region = Region::new(connect(server.address()).await?, REGION);
     Ok(json!({
         "KeyId": region.create_key(CreateKeyRequest::default()).await?,
@@ -60,50 +69,39 @@ pub(super) async fn encrypt_body(server: &Server) -> anyhow::Result<Value> {
     }))
 }
 
+/// The usual load of Encrypt requests, with a new key.
+pub(super) async fn encrypt_load(server: &Server) -> anyhow::Result<Load<Http1>> {
+    let request = post(REGION, "Encrypt", &encrypt_body(server).await?);
+    load(server, CONNECTIONS, &request).await
+}
+
+async fn load(server: &Server, connections: usize, request: &Bytes) -> anyhow::Result<Load<Http1>> {
+    let mut clients = Vec::new();
+    for _ in 0..connections {
+        clients.push(Http1::connect(server.address(), request.clone()).await?);
+    }
+    Ok(Load::new(clients, vec![server.pid()]))
+}
+
 async fn compare(
     effort: &Effort,
     report: &mut Report,
     server: &Server,
-    request: Bytes,
+    (name, baseline): (&str, Server),
+    cases: &Cases,
+    request: &Bytes,
 ) -> anyhow::Result<()> {
-    let null = ("null", Server::null().await?);
-    for connections in CONNECTIONS {
-        take_turns_with(
-            effort,
-            report,
-            server,
-            &null,
-            (connections, 0.6),
-            request.clone(),
-        )
-        .await?;
+    for &(connections, target) in cases {
+        let mut own = load(server, connections, request).await?;
+        let mut other = load(&baseline, connections, request).await?;
+        let rounds = take_turns(effort, &mut [&mut own, &mut other]).await?;
+        report.row(Row {
+            case: format!("{connections} connections"),
+            figure: rounds[0].median().to_string(),
+            against: format!("{name} {}", rounds[1].median()),
+            ratio: Some(rounds[0].ratio_to(&rounds[1])),
+            target: target.map(Target::AtLeast),
+        });
     }
-    Ok(())
-}
-
-/// The target is for 64 connections.
-async fn take_turns_with(
-    effort: &Effort,
-    report: &mut Report,
-    server: &Server,
-    (name, other): &(&str, Server),
-    (connections, target): (usize, f64),
-    request: Bytes,
-) -> anyhow::Result<()> {
-    let (mut own, mut its) = (Vec::new(), Vec::new());
-    for _ in 0..connections {
-        own.push(Http1::connect(server.address(), request.clone()).await?);
-        its.push(Http1::connect(other.address(), request.clone()).await?);
-    }
-    let mut own = Load::new(own, vec![server.pid()]);
-    let mut its = Load::new(its, vec![other.pid()]);
-    let rounds = take_turns(effort, &mut [&mut own, &mut its]).await?;
-    report.row(Row {
-        case: format!("{connections} connections"),
-        figure: rounds[0].median().to_string(),
-        against: format!("{name} {}", rounds[1].median()),
-        ratio: Some(rounds[0].ratio_to(&rounds[1])),
-        target: (connections == 64).then_some(Target::AtLeast(target)),
-    });
     Ok(())
 }

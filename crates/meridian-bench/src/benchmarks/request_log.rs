@@ -3,20 +3,16 @@
 use tokio::io::{AsyncWriteExt as _, copy, sink};
 use tokio::net::TcpStream;
 
-use super::json_wire::{REGION, encrypt_body};
+use super::json_wire::{CONNECTIONS, REGION, encrypt_load};
 use crate::Effort;
-use crate::http1::Http1;
-use crate::load::{Load, take_turns};
+use crate::load::take_turns;
 use crate::report::{Report, Row, Target};
 use crate::server::Server;
-use crate::signed::post;
-
-const CONNECTIONS: usize = 16;
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     let on = Server::ephemeral_cluster(&[REGION], 3).await?;
     let off = Server::without_request_log(REGION).await?;
-    let (mut own, mut its) = (load(&on).await?, load(&off).await?);
+    let (mut own, mut its) = (encrypt_load(&on).await?, encrypt_load(&off).await?);
     let mut follower = None;
     for (case, target) in [("nobody follows", Some(0.97)), ("one follower", None)] {
         let rounds = take_turns(effort, &mut [&mut own, &mut its]).await?;
@@ -33,15 +29,6 @@ pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
         }
     }
     Ok(())
-}
-
-async fn load(server: &Server) -> anyhow::Result<Load<Http1>> {
-    let request = post(REGION, "Encrypt", &encrypt_body(server).await?);
-    let mut clients = Vec::new();
-    for _ in 0..CONNECTIONS {
-        clients.push(Http1::connect(server.address(), request.clone()).await?);
-    }
-    Ok(Load::new(clients, vec![server.pid()]))
 }
 
 /// Reads the log until the server ends.

@@ -14,6 +14,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use meridian_kms::{Operation, Reason, Request};
 use tower::BoxError;
 
+use crate::auth::authenticator::Authenticated;
 use crate::error::call_error::{CallError, DEFINITE, ResetConnection, http_status};
 use crate::error::message_size::http_message;
 use crate::error::protocol_error::ProtocolError;
@@ -77,8 +78,12 @@ where
     observation.operation = operation.name();
     let body = body::read(body).await?;
 
-    let call = authenticator.authenticate(head, &body, &observation.request_id)?;
-    observation.region = Some(call.region.clone());
+    let Authenticated {
+        region,
+        kms,
+        caller,
+    } = authenticator.authenticate(head, &body, &observation.request_id)?;
+    observation.region = Some(region.clone());
 
     let json: &[u8] = if is_unsigned && body.is_empty() {
         b"{}"
@@ -86,7 +91,9 @@ where
         &body
     };
     let request = decode(operation, json)?;
-    let response = context.execute(call, request, observation).await?;
+    let response = context
+        .execute((&region, &*kms), caller, request, observation)
+        .await?;
     Ok(response.encode_json())
 }
 

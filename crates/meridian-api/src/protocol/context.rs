@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
-use meridian_kms::{KmsError, Request, Response};
+use futures::FutureExt as _;
+use futures::future::ready;
+use meridian_kms::{Caller, RegionName, Request, Response};
 
-use crate::auth::authenticator::{Authenticated, Authenticator};
+use crate::auth::authenticator::Authenticator;
+use crate::backend::kms::Kms;
 use crate::error::call_error::CallError;
 use crate::limits::validator::Validator;
 use crate::observe::observation::Observation;
@@ -18,35 +21,33 @@ pub(crate) struct ApiContext {
 
 impl ApiContext {
     /// Validates a decoded request and has its region execute it.
-    pub(super) async fn execute(
+    ///
+    /// This is no `async fn`, whose future would hold two copies of the caller and the request.
+    pub(super) fn execute<'a>(
         &self,
-        call: Authenticated,
+        (region, kms): (&RegionName, &'a dyn Kms),
+        caller: Caller,
         request: Request,
-        observation: &mut Observation<'_>,
-    ) -> Result<Response, CallError> {
-        self.validate(&call, &request, observation)?;
+        observation: &'a mut Observation<'_>,
+    ) -> impl Future<Output = Result<Response, CallError>> {
         let operation = request.operation();
-        let response = call.kms.call(call.caller, request).await?;
-        if response.operation() != operation {
-            return Err(CallError::Internal(format!(
-                "{} got the response of another operation.",
-                operation.name()
-            )));
+        let redacted = (self.without_secrets)(&request);
+        let public = redacted.as_ref().unwrap_or(&request);
+        observation.set_request(kms, &caller, public);
+        let response = match self.validator.check(region, caller.account, public) {
+            Ok(()) => kms.call(caller, request),
+            Err(error) => ready(Err(error.into())).boxed(),
+        };
+        async move {
+            let response = response.await?;
+            if response.operation() != operation {
+                return Err(CallError::Internal(format!(
+                    "{} got the response of another operation.",
+                    operation.name()
+                )));
+            }
+            observation.set_response(&response);
+            Ok(response)
         }
-        observation.set_response(&response);
-        Ok(response)
-    }
-
-    fn validate(
-        &self,
-        call: &Authenticated,
-        request: &Request,
-        observation: &mut Observation<'_>,
-    ) -> Result<(), KmsError> {
-        let redacted = (self.without_secrets)(request);
-        let request = redacted.as_ref().unwrap_or(request);
-        observation.set_request(&*call.kms, &call.caller, request);
-        self.validator
-            .check(&call.region, call.caller.account, request)
     }
 }

@@ -4,6 +4,8 @@
 //! written fails, but may have taken effect. Until that record is written, no request is executed.
 
 use std::io;
+use std::pin::pin;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::response::Response;
@@ -44,7 +46,14 @@ impl KmsApi {
     }
 
     /// Serves a request, and reports it to the audit log, the request log and the metrics.
-    pub(crate) async fn answer<B>(&self, protocol: Protocol, request: Request<B>) -> Response
+    ///
+    /// Every request allocates this future, which is fastest below 1 KiB. So it holds the head and
+    /// the body only once, and boxes the futures of the rarer protocols.
+    pub(crate) fn answer<B>(
+        self: Arc<Self>,
+        protocol: Protocol,
+        request: Request<B>,
+    ) -> impl Future<Output = Response>
     where
         B: http_body::Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
     {
@@ -53,35 +62,38 @@ impl KmsApi {
         if protocol == Protocol::AwsQuery {
             presigned::copy_to_headers(&mut head);
         }
-        // Streams change nothing, and are served whatever the state of the audit log.
-        let audit_log = self.observers.audit_log.as_ref();
-        let required_log = audit_log.filter(|_| !head.uri.path().starts_with(KEY_SETS));
-        if let Some(Err(error)) = required_log.map(|it| it.auditor.ready()) {
-            let message = audit_failure(&error, "Nothing was changed.");
-            let error = KmsError::new(ErrorCode::KMSInternalException, message);
-            return error_response(protocol, error.into(), request_id);
-        }
-        let mut observation = self.observers.begin(request_id, &head);
-        let context = &self.context;
-        // Boxing the others keeps the future small for AWS JSON, which most requests use.
-        let response = match protocol {
-            Protocol::AwsJson => aws_json::answer(context, &mut head, body, &mut observation).await,
-            Protocol::AwsQuery => {
-                let (authenticator, body) = (&*context.authenticator, Body::new(body));
-                let response = aws_query::answer(authenticator, &head, body, &mut observation);
-                response.boxed().await
+        async move {
+            // Streams change nothing, and are served whatever the state of the audit log.
+            let audit_log = self.observers.audit_log.as_ref();
+            let required_log = audit_log.filter(|_| !head.uri.path().starts_with(KEY_SETS));
+            if let Some(Err(error)) = required_log.map(|it| it.auditor.ready()) {
+                let message = audit_failure(&error, "Nothing was changed.");
+                let error = KmsError::new(ErrorCode::KMSInternalException, message);
+                return error_response(protocol, error.into(), request_id);
             }
-            Protocol::Grpc => {
-                let request = Request::from_parts(head, Body::new(body));
-                self.grpc.answer(context, request, &mut observation).await
+            let mut observation = self.observers.begin(request_id, &head);
+            let context = &self.context;
+            let response = match protocol {
+                Protocol::AwsJson => {
+                    aws_json::answer(context, &mut head, pin!(body), &mut observation).await
+                }
+                Protocol::AwsQuery => {
+                    let (authenticator, body) = (&*context.authenticator, Body::new(body));
+                    let response = aws_query::answer(authenticator, &head, body, &mut observation);
+                    response.boxed().await
+                }
+                Protocol::Grpc => {
+                    let request = Request::from_parts(head, Body::new(body));
+                    self.grpc.answer(context, request, &mut observation).await
+                }
+            };
+            match observation.finish() {
+                Err(error) if required_log.is_some() => {
+                    let message = audit_failure(&error, "The request may have taken effect.");
+                    error_response(protocol, CallError::Internal(message), request_id)
+                }
+                _ => response,
             }
-        };
-        match observation.finish() {
-            Err(error) if required_log.is_some() => {
-                let message = audit_failure(&error, "The request may have taken effect.");
-                error_response(protocol, CallError::Internal(message), request_id)
-            }
-            _ => response,
         }
     }
 }

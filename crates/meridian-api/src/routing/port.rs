@@ -168,8 +168,7 @@ impl Port {
         let is_web = || is_grpc_web(request.headers());
         match (&self.api, Protocol::of(&request)) {
             (Some(api), Some(protocol)) if protocol != Protocol::Grpc || !is_web() => {
-                let api = api.clone();
-                async move { sent(api.answer(protocol, request).await) }.boxed()
+                api.clone().answer(protocol, request).map(sent).boxed()
             }
             _ if request.uri().path() == "/" && is_browser(&request) => {
                 let mut request = request;

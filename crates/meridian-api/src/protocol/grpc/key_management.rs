@@ -12,6 +12,7 @@ use tonic::{Code, Status};
 use zeroize::Zeroizing;
 
 use super::caller::authenticate;
+use crate::auth::authenticator::Authenticated;
 use crate::error::call_error::{CallError, grpc_status};
 use crate::error::protocol_error::ProtocolError;
 use crate::observe::observation::Observation;
@@ -69,13 +70,19 @@ async fn call(
     observation: &mut Observation<'_>,
 ) -> Result<Response, CallError> {
     let (metadata, extensions, request) = request.into_parts();
-    let call = authenticate(
+    let Authenticated {
+        region,
+        kms,
+        caller,
+    } = authenticate(
         &context.authenticator,
         (&metadata, &extensions),
         &observation.request_id,
         &mut observation.region,
     )?;
-    context.execute(call, request, observation).await
+    context
+        .execute((&region, &*kms), caller, request, observation)
+        .await
 }
 
 #[derive(Clone, Copy)]

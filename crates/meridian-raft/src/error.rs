@@ -1,5 +1,7 @@
 //! How a call on a [`Group`](crate::Group) can fail, and whether anything may have happened.
 
+use std::collections::BTreeSet;
+
 use crate::NodeId;
 
 /// Why a proposal brought no outcome.
@@ -86,4 +88,51 @@ pub enum MembershipError {
     /// Unknown: leadership was lost, or the node failed, in the middle.
     #[error("the outcome is unknown: {0}")]
     Unknown(String),
+    /// Too few of the voters, before or after the change, are able to vote.
+    #[error(
+        "the change needs a majority of {}, but {} cannot be reached or must still catch up; \
+         start or remove the nodes that are down first",
+        list(.voters),
+        list(.silent)
+    )]
+    NoMajority {
+        voters: BTreeSet<NodeId>,
+        /// Those of them that do not answer or are still catching up.
+        silent: BTreeSet<NodeId>,
+    },
+    /// A group cannot do without voters.
+    #[error("node {0} is the last voter; add another node first")]
+    LastVoter(NodeId),
+    /// The node whose address was to change is not a member.
+    #[error("node {0} is not a member; add it first")]
+    NotMember(NodeId),
+    /// The node to be added is a voter with another address.
+    #[error("node {node} is already a member at {address}; change its address instead")]
+    AlreadyMember { node: NodeId, address: String },
+    /// Another member has the address, or another node answers there.
+    #[error("{address} is the address of node {by}")]
+    AddressInUse { address: String, by: NodeId },
+    /// The new or moved node does not answer.
+    #[error("node {node} does not answer at {address} ({reason}); it must be running there")]
+    Unreachable {
+        node: NodeId,
+        address: String,
+        reason: String,
+    },
+    /// The new or moved node has a log that is not this group's.
+    #[error(
+        "node {0} has data of its own; stop it, empty its data directory, and start it with \
+         `joins` set to true"
+    )]
+    HasOtherData(NodeId),
+    /// The node could not read the log entry of the change.
+    #[error("node {0} runs a release that cannot change members; upgrade it first")]
+    OldRelease(NodeId),
+}
+
+/// "node 1", or "nodes 1, 2, 3".
+fn list(nodes: &BTreeSet<NodeId>) -> String {
+    let ids: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
+    let plural = if ids.len() == 1 { "" } else { "s" };
+    format!("node{plural} {}", ids.join(", "))
 }

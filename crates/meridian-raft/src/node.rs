@@ -5,8 +5,8 @@
 //! waits until one is due; `shorten_log` writes some of them to the disk, and `StateStore::follow`
 //! what has changed with each; `campaign` stands for election until the group has a leader;
 //! `end_core` ends the core when the node cannot go on, and `Writer::watch_disk` sees that of a disk
-//! that no longer answers. The writer is a thread.
-//! All end with [`Node::stop`].
+//! that no longer answers; `TimerSwitch` stops the timers of an idle group; `Router` follows who the
+//! members are. The writer is a thread. All end with [`Node::stop`].
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -21,14 +21,18 @@ use tokio::task::JoinHandle;
 use crate::catch_up::CatchUp;
 use crate::engine::{Change, Stored};
 use crate::failure::Failure;
+use crate::founding::found;
 use crate::inbox::Inbox;
 use crate::log_store::{Log, LogStore};
 use crate::machine::AnyMachine;
 use crate::network::Peers;
+use crate::quiescence::TimerSwitch;
 use crate::recovery::Recovery;
+use crate::router::Router;
 use crate::runtime::{self, blocking, watch};
 use crate::snapshots::Snapshots;
 use crate::state_machine::StateMachine;
+use crate::state_store::at_low_priority;
 use crate::storage::Storage;
 use crate::types::{LogId, Types};
 use crate::writer::{STALL_MAX, Waiter, Writer};
@@ -41,8 +45,6 @@ pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 const SNAPSHOT_PIECE_TIMEOUT: Duration = Duration::from_secs(20);
 /// Entries in one message to a peer, at most; their bytes are limited too.
 const MESSAGE_ENTRIES: u64 = 1024;
-/// How long the founder waits for members that do not answer.
-const FOUNDING_WAIT: Duration = Duration::from_secs(3);
 /// Pauses between attempts to reach a peer.
 const BACKOFF: &str = "20ms 40ms 80ms ...400ms";
 
@@ -56,6 +58,7 @@ pub struct Node {
     pub(crate) catch_up: Arc<CatchUp>,
     pub(crate) applied: watch::Receiver<u64>,
     pub(crate) status: watch::Receiver<Status>,
+    leader: watch::Receiver<Status>,
     picture: StatusSources,
     snapshots: Arc<Snapshots>,
     stopping: Arc<AtomicBool>,
@@ -119,6 +122,8 @@ impl Node {
             config.compaction,
             due_sender,
         );
+        let router = Arc::new(Router::new(&config, transport));
+        let transport: Arc<dyn Transport> = router.clone();
         let recovery = Arc::new(Recovery {
             node_id: config.node_id,
             transport: Arc::clone(&transport),
@@ -161,6 +166,7 @@ impl Node {
             applied: applied.clone(),
         };
         let first = picture.of(&raft.metrics().borrow_watched());
+        let (leader_sender, leader) = watch::channel(first.clone());
         let (status_sender, status) = watch::channel(first);
         let node = Arc::new(Self {
             inbox: Inbox {
@@ -170,12 +176,14 @@ impl Node {
                 writer: picture.writer.clone(),
                 catch_up: Arc::clone(&catch_up),
                 recovery: Arc::clone(&recovery),
+                router: Arc::clone(&router),
                 upload: tokio::sync::Mutex::default(),
             },
             raft: raft.clone(),
             catch_up,
             applied,
             status,
+            leader,
             picture: picture.clone(),
             snapshots: Arc::clone(&snapshots),
             stopping: Arc::default(),
@@ -185,6 +193,9 @@ impl Node {
         let writer = node.picture.writer.clone();
         node.spawn(end_core(raft.clone(), writer.failure().clone()));
         node.spawn(async move { writer.watch_disk().await });
+        router.read_log(&raft).await;
+        node.spawn(Arc::clone(&router).follow_log(raft.clone()));
+        node.spawn(router.ask_peers());
         if node.founds(&config).await? {
             node.spawn(found(raft.clone(), recovery, config.clone()));
         }
@@ -193,6 +204,7 @@ impl Node {
             Arc::clone(&node.catch_up),
             picture,
             status_sender,
+            leader_sender,
         ));
         node.spawn(take_snapshots(raft.clone(), due));
         if config.directory.is_some() {
@@ -209,10 +221,22 @@ impl Node {
             let newest = snapshots.newest();
             node.spawn(async move { store.follow(&tree, life, newest).await });
         }
+        if let Some(quiescence) = config.quiescence {
+            let switch = TimerSwitch {
+                node_id: config.node_id,
+                raft: raft.clone(),
+                status: node.status.clone(),
+                quiescence,
+                heartbeat: config.heartbeat,
+            };
+            node.spawn(switch.run());
+        }
         if config.preferred {
             let status = node.status.clone();
             let catch_up = Arc::clone(&node.catch_up);
-            node.spawn(campaign(raft, catch_up, status, config.heartbeat));
+            let has_history = node.inbox.log.last().is_some_and(|last| last.index > 0);
+            let pause = config.heartbeat;
+            node.spawn(campaign(raft, catch_up, status, pause, has_history));
         }
         Ok(node)
     }
@@ -231,6 +255,12 @@ impl Node {
     /// The node's picture of its group right now.
     pub fn status(&self) -> Status {
         self.picture.of(&self.raft.metrics().borrow_watched())
+    }
+
+    /// As [`status_watch`](Node::status_watch), but it wakes only when the term or the leader
+    /// changes, or the node fails, and not for each entry.
+    pub fn leader_watch(&self) -> watch::Receiver<Status> {
+        self.leader.clone()
     }
 
     pub(crate) fn is_stopping(&self) -> bool {
@@ -309,10 +339,12 @@ struct StatusSources {
 impl StatusSources {
     fn of(&self, metrics: &RaftMetrics<Types>) -> Status {
         let running = metrics.running_state.as_ref();
+        // A leader that was removed never hears of its successor.
+        let still_leads = |leader: &u64| *leader != metrics.id || metrics.state.is_leader();
         Status {
             node_id: metrics.id,
             term: metrics.current_term,
-            leader: metrics.current_leader,
+            leader: metrics.current_leader.filter(still_leads),
             last_log: metrics.last_log_index.unwrap_or(0),
             committed: metrics.local_committed.map_or(0, |id| id.index),
             applied: *self.applied.borrow(),
@@ -335,11 +367,18 @@ async fn watch_status(
     catch_up: Arc<CatchUp>,
     picture: StatusSources,
     status: watch::Sender<Status>,
+    leader: watch::Sender<Status>,
 ) {
     let mut metrics = raft.metrics();
     loop {
         let latest = metrics.borrow_watched().clone();
-        status.send_replace(picture.of(&latest));
+        // Most changes of the metrics are heartbeats, for which nobody needs to wake up.
+        let next = picture.of(&latest);
+        leader.send_if_modified(|known| {
+            let old = std::mem::replace(known, next.clone());
+            (old.term, old.leader, &old.fatal) != (next.term, next.leader, &next.fatal)
+        });
+        status.send_if_modified(|status| std::mem::replace(status, next) != *status);
         if let Err(error) = catch_up.on_metrics(&raft, &latest).await {
             tracing::error!(%error, "cannot record that this node has caught up");
         }
@@ -359,10 +398,12 @@ async fn watch_status(
         }
     }
     // The node's own stop ends this task first: the core has gone without saying why.
-    status.send_modify(|status| {
-        let unknown = || "the Raft core has stopped".to_owned();
-        status.fatal.get_or_insert_with(unknown);
-    });
+    for sender in [&status, &leader] {
+        sender.send_modify(|status| {
+            let unknown = || "the Raft core has stopped".to_owned();
+            status.fatal.get_or_insert_with(unknown);
+        });
+    }
     std::future::pending::<()>().await;
 }
 
@@ -407,7 +448,8 @@ async fn shorten_log(snapshots: Arc<Snapshots>, log: Log, writer: Writer, compac
             continue;
         }
         let store = Arc::clone(&snapshots);
-        let written = blocking(move || store.write(covers, &snapshot.spell())).await;
+        let encode = move || at_low_priority(|| Ok(snapshot.spell()));
+        let written = blocking(move || store.write(covers, &encode()?)).await;
         if let Err(error) = written {
             tracing::warn!(%error, "cannot write a snapshot: the log will not be compacted until the next one");
             continue;
@@ -420,30 +462,19 @@ async fn shorten_log(snapshots: Arc<Snapshots>, log: Log, writer: Writer, compac
     }
 }
 
-/// Founds the group as soon as every member answers. Whoever is late has to catch up before it may
-/// vote, and cannot stand in for a member that fails in the meantime.
-async fn found(raft: Raft, recovery: Arc<Recovery>, config: GroupConfig) {
-    let others = config.members.len() - 1;
-    let all_answer = async {
-        while recovery.ask_all(config.members.iter().copied()).await.len() < others {
-            tokio::time::sleep(config.heartbeat).await;
-        }
-    };
-    // Without the missing ones, then.
-    let _ = tokio::time::timeout(FOUNDING_WAIT, all_answer).await;
-    if let Err(error) = raft.initialize(config.members).await {
-        // The others may have been quicker to tell this node of the group it founded once.
-        tracing::debug!(%error, "the Raft group already exists");
-    }
-}
-
 /// Stands for election, once a heartbeat, until there is a leader: the others may not be up yet.
 async fn campaign(
     raft: Raft,
     catch_up: Arc<CatchUp>,
     mut status: watch::Receiver<Status>,
     pause: Duration,
+    has_history: bool,
 ) {
+    // A new group has its election when it is founded. After a restart, the leader that this node
+    // remembers may be gone too; if not, the others refuse the pre-vote.
+    if has_history && !catch_up.is_behind() && raft.trigger().elect(true).await.is_err() {
+        return;
+    }
     loop {
         let led = status.wait_for(|status| status.leader.is_some() || status.fatal.is_some());
         if tokio::time::timeout(pause, led).await.is_ok() || catch_up.is_behind() {

@@ -3,6 +3,10 @@
 //! The shapes are this crate's own, not openraft's: an openraft release may change its types
 //! without a byte here changing. Where such bytes begin a file, a value or a message, a version
 //! byte precedes them; [`VERSION`] is the only one there is.
+//!
+//! Members have two versions, told apart by the tag of the enum that holds them: version 2 adds
+//! addresses. It is written only when there are any, so a group whose members never changed can run
+//! beside nodes of an earlier release.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -12,7 +16,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::types::{
-    Data, Entry, LeaderId, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Vote,
+    Address, Data, Entry, LeaderId, LogId, Membership, Payload, SnapshotMeta, StoredMembership,
+    Vote,
 };
 
 /// The version every durable value, snapshot and message begins with.
@@ -45,22 +50,48 @@ pub(crate) struct Record {
 enum Body {
     Blank,
     Data(Bytes),
-    Members(Members),
+    MembersV1(MembersV1),
+    MembersV2(MembersV2),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Members {
+pub(crate) struct MembersV1 {
     /// One set of voters, or two while the group changes from one to the other.
     voters: Vec<BTreeSet<u64>>,
     nodes: BTreeSet<u64>,
 }
 
-/// What a snapshot stands for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Covers {
-    last: Option<Position>,
-    members_at: Option<Position>,
-    members: Members,
+struct MembersV2 {
+    members: MembersV1,
+    /// A node without an entry is at its configured address.
+    addresses: BTreeMap<u64, String>,
+}
+
+/// Members, and the entry that made them the members.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LoggedMembers {
+    pub(crate) at: Option<Position>,
+    members: MembersV2,
+}
+
+/// What a snapshot stands for. Version 1 begins with an optional position, whose first byte is the
+/// tag of the first two variants.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Covers {
+    NothingV1 {
+        members_at: Option<Position>,
+        members: MembersV1,
+    },
+    V1 {
+        last: Position,
+        members_at: Option<Position>,
+        members: MembersV1,
+    },
+    V2 {
+        last: Option<Position>,
+        members: LoggedMembers,
+    },
 }
 
 impl From<LogId> for Position {
@@ -107,22 +138,59 @@ impl From<Ballot> for Vote {
     }
 }
 
-impl From<&Membership> for Members {
+impl From<&Membership> for MembersV2 {
     fn from(membership: &Membership) -> Self {
+        let addresses = membership.nodes();
         Self {
-            voters: membership.get_joint_config().clone(),
-            nodes: membership.nodes().map(|(id, ())| *id).collect(),
+            members: MembersV1 {
+                voters: membership.get_joint_config().clone(),
+                nodes: membership.nodes().map(|(id, _)| *id).collect(),
+            },
+            addresses: addresses
+                .filter_map(|(id, address)| Some((*id, address.clone()?)))
+                .collect(),
         }
     }
 }
 
-impl Members {
-    fn into_membership(self) -> io::Result<Membership> {
-        if self.voters.is_empty() && self.nodes.is_empty() {
+impl From<MembersV1> for MembersV2 {
+    fn from(members: MembersV1) -> Self {
+        let addresses = BTreeMap::new();
+        Self { members, addresses }
+    }
+}
+
+impl MembersV2 {
+    fn into_membership(mut self) -> io::Result<Membership> {
+        let MembersV1 { voters, nodes } = self.members;
+        if voters.is_empty() && nodes.is_empty() {
             return Ok(Membership::default());
         }
-        let nodes: BTreeMap<u64, ()> = self.nodes.into_iter().map(|id| (id, ())).collect();
-        Membership::new(self.voters, nodes).map_err(|error| corrupt(error.to_string()))
+        let nodes = nodes.into_iter().map(|id| (id, self.addresses.remove(&id)));
+        let nodes: BTreeMap<u64, Address> = nodes.collect();
+        Membership::new(voters, nodes).map_err(|error| corrupt(error.to_string()))
+    }
+}
+
+impl From<&StoredMembership> for LoggedMembers {
+    fn from(stored: &StoredMembership) -> Self {
+        Self {
+            at: stored.log_id().map(Into::into),
+            members: stored.membership().into(),
+        }
+    }
+}
+
+impl LoggedMembers {
+    /// The membership this is the record of.
+    pub(crate) fn into_stored(self) -> io::Result<StoredMembership> {
+        let membership = self.members.into_membership()?;
+        Ok(StoredMembership::new(self.at.map(Into::into), membership))
+    }
+
+    /// Voters and learners.
+    pub(crate) fn nodes(&self) -> &BTreeSet<u64> {
+        &self.members.members.nodes
     }
 }
 
@@ -133,7 +201,10 @@ impl From<&Entry> for Record {
             body: match &entry.payload {
                 Payload::Blank => Body::Blank,
                 Payload::Normal(data) => Body::Data(data.0.clone()),
-                Payload::Membership(membership) => Body::Members(membership.into()),
+                Payload::Membership(membership) => match MembersV2::from(membership) {
+                    members if members.addresses.is_empty() => Body::MembersV1(members.members),
+                    members => Body::MembersV2(members),
+                },
             },
         }
     }
@@ -147,7 +218,10 @@ impl Record {
             payload: match self.body {
                 Body::Blank => Payload::Blank,
                 Body::Data(bytes) => Payload::Normal(Data(bytes)),
-                Body::Members(members) => Payload::Membership(members.into_membership()?),
+                Body::MembersV1(members) => {
+                    Payload::Membership(MembersV2::from(members).into_membership()?)
+                }
+                Body::MembersV2(members) => Payload::Membership(members.into_membership()?),
             },
         })
     }
@@ -155,10 +229,22 @@ impl Record {
 
 impl From<&SnapshotMeta> for Covers {
     fn from(meta: &SnapshotMeta) -> Self {
-        Self {
-            last: meta.last_log_id.map(Into::into),
-            members_at: meta.last_membership.log_id().map(Into::into),
-            members: meta.last_membership.membership().into(),
+        let last = meta.last_log_id.map(Into::into);
+        let members = LoggedMembers::from(&meta.last_membership);
+        if !members.members.addresses.is_empty() {
+            return Self::V2 { last, members };
+        }
+        let (members_at, members) = (members.at, members.members.members);
+        match last {
+            None => Self::NothingV1 {
+                members_at,
+                members,
+            },
+            Some(last) => Self::V1 {
+                last,
+                members_at,
+                members,
+            },
         }
     }
 }
@@ -166,12 +252,25 @@ impl From<&SnapshotMeta> for Covers {
 impl Covers {
     /// The meta data this is the record of.
     pub(crate) fn into_meta(self) -> io::Result<SnapshotMeta> {
+        let logged = |at, members: MembersV1| LoggedMembers {
+            at,
+            members: members.into(),
+        };
+        let (last, members) = match self {
+            Self::NothingV1 {
+                members_at,
+                members,
+            } => (None, logged(members_at, members)),
+            Self::V1 {
+                last,
+                members_at,
+                members,
+            } => (Some(last), logged(members_at, members)),
+            Self::V2 { last, members } => (last, members),
+        };
         Ok(SnapshotMeta {
-            last_log_id: self.last.map(Into::into),
-            last_membership: StoredMembership::new(
-                self.members_at.map(Into::into),
-                self.members.into_membership()?,
-            ),
+            last_log_id: last.map(Into::into),
+            last_membership: members.into_stored()?,
         })
     }
 }
@@ -244,6 +343,12 @@ pub(crate) mod tests {
         Membership::new_with_defaults(vec![BTreeSet::from([1, 2, 3])], [])
     }
 
+    /// Voters 1 and 2, the second without an address, and learner 3.
+    pub(crate) fn members_with_addresses() -> Membership {
+        let nodes = [(1, Some("a".to_owned())), (2, None), (3, Some("c".into()))];
+        Membership::new(vec![BTreeSet::from([1, 2])], BTreeMap::from(nodes)).unwrap()
+    }
+
     fn hex(bytes: &[u8]) -> String {
         bytes.iter().map(|byte| format!("{byte:02x}")).collect()
     }
@@ -300,6 +405,36 @@ pub(crate) mod tests {
         assert_eq!(hex(&encoded), "010107020901000000010301020303010203");
         let decoded: Covers = decode_versioned(&encoded).unwrap();
         assert_eq!(decoded.into_meta().unwrap(), meta);
+    }
+
+    #[test]
+    fn members_with_addresses_have_the_bytes_of_version_2() {
+        const MEMBERS: &str = "010201020301020302010161030163";
+        let entry = Entry {
+            log_id: id(2, 3, 4),
+            payload: Payload::Membership(members_with_addresses()),
+        };
+        let encoded = encode_versioned(&Record::from(&entry));
+        assert_eq!(hex(&encoded), format!("0102030403{MEMBERS}"));
+        let decoded: Record = decode_versioned(&encoded).unwrap();
+        assert_eq!(decoded.into_entry().unwrap(), entry);
+
+        let meta = SnapshotMeta {
+            last_log_id: Some(id(7, 2, 9)),
+            last_membership: StoredMembership::new(Some(entry.log_id), members_with_addresses()),
+        };
+        let encoded = encode_versioned(&Covers::from(&meta));
+        assert_eq!(hex(&encoded), format!("01020107020901020304{MEMBERS}"));
+        let decoded: Covers = decode_versioned(&encoded).unwrap();
+        assert_eq!(decoded.into_meta().unwrap(), meta);
+    }
+
+    #[test]
+    fn covers_of_version_1_without_an_entry_are_read() {
+        let decoded: Covers = decode(&[0, 0, 0, 0]).unwrap();
+        let meta = decoded.into_meta().unwrap();
+        assert_eq!(meta.last_log_id, None);
+        assert_eq!(encode(&Covers::from(&meta)), [0, 0, 0, 0]);
     }
 
     #[test]

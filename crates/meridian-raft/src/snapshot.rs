@@ -4,6 +4,7 @@
 //! only for a peer that needs it, and for the disk (`snapshots.rs`), both times in the same bytes:
 //! version, length of the head, length of the body, checksum of all the rest, the head (what it
 //! covers), the body (the state's records, each as key and value behind their lengths).
+//! Version 2 has the members' addresses in its head, and is written only when there are any.
 
 use std::io;
 use std::sync::Arc;
@@ -16,6 +17,8 @@ use crate::types::SnapshotMeta;
 
 /// Version, length of the head, length of the body, checksum.
 const PREFIX_BYTES: usize = 1 + 4 + 8 + 4;
+
+const VERSION_WITH_ADDRESSES: u8 = 2;
 
 pub(crate) struct Snapshot {
     pub(crate) meta: SnapshotMeta,
@@ -44,7 +47,8 @@ pub(crate) fn encode_snapshot(
     meta: &SnapshotMeta,
     records: impl FnOnce(&mut dyn FnMut(Vec<u8>, Option<Vec<u8>>)),
 ) -> Vec<u8> {
-    let head = encode(&Covers::from(meta));
+    let covers = Covers::from(meta);
+    let head = encode(&covers);
     let mut spelt = vec![0; PREFIX_BYTES];
     spelt.extend_from_slice(&head);
     records(&mut |key, value| {
@@ -54,7 +58,10 @@ pub(crate) fn encode_snapshot(
         }
     });
     let body_bytes = (spelt.len() - PREFIX_BYTES - head.len()) as u64;
-    spelt[0] = VERSION;
+    spelt[0] = match covers {
+        Covers::NothingV1 { .. } | Covers::V1 { .. } => VERSION,
+        Covers::V2 { .. } => VERSION_WITH_ADDRESSES,
+    };
     spelt[1..5].copy_from_slice(&length(head.len()));
     spelt[5..13].copy_from_slice(&body_bytes.to_be_bytes());
     let checksum = checksum_of(&spelt);
@@ -91,11 +98,12 @@ impl EncodedSnapshot {
         if checksum_of(&bytes) != u32::from_be_bytes([c0, c1, c2, c3]) {
             return Err(bad());
         }
-        if version != VERSION {
+        if !(VERSION..=VERSION_WITH_ADDRESSES).contains(&version) {
             return Err(io::Error::new(
                 io::ErrorKind::Unsupported,
                 format!(
-                    "the snapshot has format {version}, but this release reads format {VERSION}"
+                    "the snapshot has format {version}, but this release reads formats {VERSION} \
+                     and {VERSION_WITH_ADDRESSES}"
                 ),
             ));
         }
@@ -148,7 +156,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::record::tests::id;
+    use crate::record::tests::{id, members_with_addresses};
     use crate::types::StoredMembership;
 
     fn spelt() -> Vec<u8> {
@@ -178,6 +186,26 @@ mod tests {
         let read = EncodedSnapshot::read(spelt().into()).unwrap();
         assert_eq!(read.meta.last_log_id, Some(id(1, 1, 5)));
         assert_eq!(read.records, [("key".into(), "value".into())]);
+    }
+
+    #[test]
+    fn a_snapshot_with_addresses_has_the_bytes_of_version_2() {
+        let meta = SnapshotMeta {
+            last_log_id: Some(id(1, 1, 5)),
+            last_membership: StoredMembership::new(Some(id(1, 1, 3)), members_with_addresses()),
+        };
+        let golden = [
+            &[2][..],
+            &[0, 0, 0, 24],
+            &[0; 8],
+            &[174, 62, 51, 71],
+            &[2, 1, 1, 1, 5, 1, 1, 1, 3],
+            &[1, 2, 1, 2, 3, 1, 2, 3],
+            &[2, 1, 1, b'a', 3, 1, b'c'],
+        ];
+        assert_eq!(encode_snapshot(&meta, |_| {}), golden.concat());
+        let read = EncodedSnapshot::read(golden.concat().into()).unwrap();
+        assert_eq!(read.meta, meta);
     }
 
     #[test]

@@ -7,20 +7,22 @@ use bytes::Bytes;
 use crate::machine::AnyOutcome;
 
 openraft::declare_raft_types!(
-    /// Entries are opaque bytes, outcomes are opaque values, nodes are bare numbers.
+    /// Entries are opaque bytes, outcomes are opaque values, and a node has an address.
     pub(crate) Types:
         D = Data,
         R = Reply,
-        Node = (),
+        Node = Address,
         AsyncRuntime = crate::runtime::Runtime,
 );
 
+/// Where a member is, as the log has it; `None` means "as configured".
+pub(crate) type Address = Option<String>;
 pub(crate) type LogId = openraft::type_config::alias::LogIdOf<Types>;
 pub(crate) type LeaderId = openraft::type_config::alias::LeaderIdOf<Types>;
 pub(crate) type Vote = openraft::type_config::alias::VoteOf<Types>;
 pub(crate) type Entry = openraft::type_config::alias::EntryOf<Types>;
-pub(crate) type Payload = openraft::EntryPayload<Data, u64, ()>;
-pub(crate) type Membership = openraft::Membership<u64, ()>;
+pub(crate) type Payload = openraft::EntryPayload<Data, u64, Address>;
+pub(crate) type Membership = openraft::Membership<u64, Address>;
 pub(crate) type StoredMembership = openraft::type_config::alias::StoredMembershipOf<Types>;
 pub(crate) type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<Types>;
 

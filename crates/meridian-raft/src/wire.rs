@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
 
-use crate::record::{Ballot, Position, Record};
+use crate::record::{Ballot, LoggedMembers, Position, Record};
 use crate::types::{Types, Vote};
 
 /// Tells messages apart on the transport. The numbers are part of the wire.
@@ -19,6 +19,7 @@ pub(crate) mod kind {
     pub(crate) const SNAPSHOT: u32 = 4;
     pub(crate) const TRANSFER: u32 = 5;
     pub(crate) const RECOVERY: u32 = 6;
+    pub(crate) const MEMBERS: u32 = 7;
 }
 
 /// Entries for a follower; none is a heartbeat.
@@ -94,6 +95,20 @@ pub(crate) struct MemberKnowledge {
     pub(crate) last: Option<Position>,
     /// The voters; two sets while they change.
     pub(crate) voters: Vec<BTreeSet<u64>>,
+}
+
+/// What a node says of itself and its group. The question is the members that the asker knows, if it
+/// wants the node to believe them.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Introduction {
+    pub(crate) node: u64,
+    /// The last membership that it knows to be committed.
+    pub(crate) committed: LoggedMembers,
+    /// It is a voter, as far as it knows.
+    pub(crate) is_voter: bool,
+    /// It may have lost its disk and is not filled again.
+    pub(crate) behind: bool,
+    pub(crate) last: Option<Position>,
 }
 
 impl From<&AppendEntriesRequest<Types>> for Append {
@@ -201,8 +216,9 @@ impl From<Transfer> for TransferLeaderRequest<Types> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::tests::{data, id};
+    use crate::record::tests::{data, id, members_with_addresses};
     use crate::record::{decode_versioned, encode_versioned};
+    use crate::types::StoredMembership;
 
     /// Nodes of one group may run different builds: the bytes may not change under version 1.
     #[test]
@@ -235,6 +251,30 @@ mod tests {
         let golden = [1, 4, 2, 1, 1, 0, 1, 1, 1, 8, 1, 3, 1, 2, 3];
         assert_eq!(bytes, golden);
         assert_eq!(decode_versioned::<MemberKnowledge>(&bytes).unwrap(), known);
+    }
+
+    #[test]
+    fn an_introduction_has_the_bytes_of_version_1() {
+        let committed = StoredMembership::new(Some(id(1, 1, 5)), members_with_addresses());
+        let introduction = Introduction {
+            node: 2,
+            committed: (&committed).into(),
+            is_voter: true,
+            behind: false,
+            last: Some(id(1, 1, 8).into()),
+        };
+        let bytes = encode_versioned(&introduction);
+        let golden = [
+            &[1, 2][..],
+            &[1, 1, 1, 5],
+            &[1, 2, 1, 2, 3, 1, 2, 3],
+            &[2, 1, 1, b'a', 3, 1, b'c'],
+            &[1, 0, 1, 1, 1, 8],
+        ];
+        assert_eq!(bytes, golden.concat());
+        let read: Introduction = decode_versioned(&bytes).unwrap();
+        assert_eq!(read, introduction);
+        assert_eq!(read.committed.into_stored().unwrap(), committed);
     }
 
     #[test]

@@ -8,13 +8,43 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 use super::chronicle::note;
-use super::cluster::Cluster;
+use super::cluster::{Cluster, Running};
 use super::dice;
 use super::judge::count;
-use crate::NodeId;
+use crate::{Members, MembershipError, NodeId};
 
 /// How long the administrator waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(8);
+
+/// A change of one member.
+#[derive(Clone, Debug)]
+pub(super) enum Change {
+    Add(NodeId, String),
+    Move(NodeId, String),
+    Remove(NodeId),
+}
+
+/// Asks one node for a change, once. Returns the members that it knows then.
+pub(super) async fn request(at: &Running, change: Change) -> Result<Members, MembershipError> {
+    note!("node {} is asked for {change:?}", at.node);
+    let group = at.group.clone();
+    let asked = at.process.spawn(async move {
+        match change {
+            Change::Add(node, address) => group.add_member(node, address).await?,
+            Change::Move(node, address) => group.set_member_address(node, address).await?,
+            Change::Remove(node) => group.remove_member(node).await?,
+        };
+        Ok(group.membership())
+    });
+    let abort = asked.abort_handle();
+    let answer = match timeout(PATIENCE, asked).await {
+        Ok(Ok(answer)) => answer,
+        Ok(Err(_)) | Err(_) => Err(MembershipError::Unknown("no answer".to_owned())),
+    };
+    abort.abort();
+    note!("node {} answers {answer:?}", at.node);
+    answer
+}
 
 /// Asks the leader to let another member lead.
 pub(super) async fn transfer(cluster: &Arc<Cluster>) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use super::chronicle::{self, note};
+use super::chronicle::note;
 use super::cluster::Cluster;
 use super::history::{self, Outcome};
 use super::server::{Answer, Ask, serve};
@@ -24,10 +24,10 @@ pub(super) fn unique(client: u64, call: u64) -> u64 {
     client * 1_000_000 + call
 }
 
-/// Makes calls until the time has come.
-pub(super) async fn run(cluster: Arc<Cluster>, client: u64, until_ms: u64) {
+/// Makes calls as long as it is to go on.
+pub(super) async fn run(cluster: Arc<Cluster>, client: u64, goes_on: impl Fn() -> bool) {
     let mut calls = 0;
-    while chronicle::now_ms() < until_ms {
+    while goes_on() {
         calls += 1;
         let key = u8::try_from(dice::between(0, KEYS - 1)).expect("few keys");
         let ask = if dice::permille(600) {

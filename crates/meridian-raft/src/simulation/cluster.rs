@@ -60,8 +60,15 @@ struct Place {
     disk: Disk,
     /// Whether it is told that the group exists.
     joins: bool,
+    /// Where it listens.
+    address: String,
     process: Option<Process>,
     running: Option<Running>,
+}
+
+/// Where a node listens until it moves, and where the configurations of the others have it.
+pub(super) fn first_address(node: NodeId) -> String {
+    format!("node-{node}")
 }
 
 impl Cluster {
@@ -119,8 +126,26 @@ impl Cluster {
             process: None,
             running: None,
             joins: !self.founders.contains(&node),
+            address: first_address(node),
         });
         place.disk.clone()
+    }
+
+    /// Where a node listens.
+    pub(super) fn address(&self, node: NodeId) -> String {
+        let address = self.places().get(&node).map(|it| it.address.clone());
+        address.unwrap_or_else(|| first_address(node))
+    }
+
+    /// Gives a node that does not run an address that no other node's configuration has.
+    pub(super) fn relocate(&self, node: NodeId) -> String {
+        let address = format!("node-{node}-{:08x}", dice::number() >> 32);
+        note!("node {node} moves to {address}");
+        self.disk(node);
+        if let Some(place) = self.places().get_mut(&node) {
+            place.address.clone_from(&address);
+        }
+        address
     }
 
     /// Starts a node that is not running.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -44,14 +44,12 @@ pub(super) struct Disk {
     synced: Arc<Mutex<Synced>>,
     failing: Arc<AtomicBool>,
     damaged: Arc<AtomicBool>,
-    /// How often a starting process has found damage.
-    moved_aside: Arc<AtomicUsize>,
 }
 
 /// What no power cut can take.
 #[derive(Default)]
 struct Synced {
-    /// How long each segment was at the last sync.
+    /// How many bytes of each segment were synced. The zeros behind its frames do not count.
     lengths: BTreeMap<OsString, usize>,
     /// The mark beside them is never synced: any of its versions may come back.
     marks: Vec<Vec<u8>>,
@@ -70,7 +68,6 @@ impl Disk {
             synced: Arc::default(),
             failing: Arc::default(),
             damaged: Arc::default(),
-            moved_aside: Arc::default(),
         }
     }
 
@@ -86,8 +83,8 @@ impl Disk {
     /// Opens what is on it, as a starting process does.
     pub(super) fn open(&self, config: &GroupConfig, read: ReadState) -> anyhow::Result<Opened> {
         let mut opened = Opened::open(config, read)?;
-        let aside = std::fs::read_dir(&self.root).map_or(0, Iterator::count) - 1;
-        let noticed = aside > self.moved_aside.swap(aside, Ordering::Relaxed);
+        let aside = self.directory().with_added_extension("damaged-1");
+        let noticed = std::fs::remove_dir_all(aside).is_ok();
         let damaged = self.damaged.swap(false, Ordering::Relaxed);
         let what = || format!("node {}: damaged {damaged}, noticed {noticed}", self.node);
         judge::check("damage is noticed", damaged == noticed, what);
@@ -128,7 +125,7 @@ impl Disk {
         files.sort();
         let path = &files[dice::below(files.len())];
         let mut bytes = std::fs::read(path).expect("the file can be read");
-        let at = dice::below(bytes.len());
+        let at = dice::below(written(&bytes));
         bytes[at] ^= 1 << dice::below(8);
         std::fs::write(path, bytes).expect("the file can be written");
         let name = path.file_name().unwrap_or_default();
@@ -162,14 +159,21 @@ impl Disk {
         };
         let mut synced = self.synced.lock().expect("held briefly");
         synced.lengths = self.segments();
+        if let Some(mut last) = synced.lengths.last_entry() {
+            let bytes = mark[8..].first_chunk().expect("a mark is long enough");
+            last.insert(u64::from_le_bytes(*bytes) as usize);
+        }
         synced.marks.push(mark);
     }
 
     /// The machine loses its power: a part of what was not synced is gone.
     pub(super) fn cut_power(&self) {
         let synced = std::mem::take(&mut *self.synced.lock().expect("held briefly"));
-        for (name, length) in self.segments() {
+        for name in self.segments().into_keys() {
+            let path = self.log().join(&name);
+            let mut bytes = std::fs::read(&path).expect("the file can be read");
             let safe = synced.lengths.get(&name).copied().unwrap_or(0);
+            let length = written(&bytes).max(safe);
             let kept = safe + dice::below(length - safe + 1);
             let zeros = dice::one_in(2);
             note!(
@@ -177,8 +181,6 @@ impl Disk {
                 self.node,
                 name.display()
             );
-            let path = self.log().join(name);
-            let mut bytes = std::fs::read(&path).expect("the file can be read");
             match zeros {
                 // The file's length had been written, and its content had not.
                 true => bytes[kept..].fill(0),
@@ -192,6 +194,7 @@ impl Disk {
         }
         // What is left is what the disk has.
         self.note_synced();
+        self.synced.lock().expect("held briefly").lengths = self.segments();
         self.failing.store(false, Ordering::Relaxed);
     }
 
@@ -203,6 +206,11 @@ impl Disk {
         let last = stored.entries.back().map(|entry| entry.log_id);
         last.max(snapshots.covered()).map(|id| id.index)
     }
+}
+
+/// Length of a file without the zeros at its end.
+fn written(bytes: &[u8]) -> usize {
+    bytes.iter().rposition(|it| *it != 0).map_or(0, |at| at + 1)
 }
 
 /// The engine of one process on a [`Disk`].

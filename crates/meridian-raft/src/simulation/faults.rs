@@ -82,6 +82,16 @@ pub(super) async fn run(cluster: Arc<Cluster>, until_ms: u64, pause_ms: u64) {
     }
 }
 
+/// One fault of any kind that leaves the members and their disks alone.
+pub(super) async fn strike_once(cluster: Arc<Cluster>) {
+    let mut kind = draw();
+    while matches!(kind, Kind::LostDisk | Kind::Members | Kind::Replace) {
+        kind = draw();
+    }
+    note!("fault {kind:?}");
+    strike(cluster, kind).await;
+}
+
 fn draw() -> Kind {
     let sum: u64 = KINDS.iter().map(|(_, weight)| weight).sum();
     let mut left = dice::between(0, sum - 1);

@@ -10,6 +10,7 @@
 //! for tokio's, `process.rs` for a process that can be killed, `disk.rs` and `network.rs`. What
 //! happens: `client.rs`, `server.rs`, `faults.rs` with
 //! `outages.rs` and `administration.rs`. What must hold: `judge.rs`, `history.rs`.
+//! `member_drill.rs` is a second kind of run, in which the group grows, moves and shrinks.
 //!
 //! More seeds, or one again with its whole event log:
 //!
@@ -32,6 +33,8 @@ mod faults;
 mod history;
 mod judge;
 mod machine;
+mod member_drill;
+mod member_stories;
 mod network;
 mod outages;
 mod planted;

@@ -1,5 +1,6 @@
 //! The simulated network: every message has its own delay, and may be lost, doubled, held back,
-//! made to wait its turn, or stopped by a cut of its direction. Nothing is ordered.
+//! made to wait its turn, or stopped by a cut of its direction. Nothing is ordered. A message reaches
+//! its node only if it is sent to the address at which that node listens.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -11,7 +12,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::chronicle::note;
-use super::cluster::{Cluster, Running};
+use super::cluster::{Cluster, Running, first_address};
 use super::{dice, judge};
 use crate::record::decode_versioned;
 use crate::types::Vote;
@@ -169,7 +170,7 @@ pub(super) enum Lost {
 pub(super) async fn call<A: Send + 'static>(
     cluster: &Arc<Cluster>,
     from: NodeId,
-    to: NodeId,
+    (to, address): (NodeId, &str),
     patience: Duration,
     once: bool,
     serve: Serve<A>,
@@ -185,6 +186,7 @@ pub(super) async fn call<A: Send + 'static>(
             cluster: Arc::clone(cluster),
             from,
             to,
+            address: address.to_owned(),
             only,
         };
         tokio::spawn(way.carry(delay, Arc::clone(&serve), Arc::clone(&answer)));
@@ -201,6 +203,7 @@ struct Way {
     cluster: Arc<Cluster>,
     from: NodeId,
     to: NodeId,
+    address: String,
     /// Whether no other copy of the message is under way: that nobody took this one says nothing
     /// about the other.
     only: bool,
@@ -212,7 +215,11 @@ impl Way {
         if !self.cluster.network.pass(self.from, self.to).await {
             return;
         }
-        let Some(running) = self.cluster.running(self.to) else {
+        let is_there = self.cluster.address(self.to) == self.address;
+        if !is_there {
+            judge::count("messages to a wrong address");
+        }
+        let Some(running) = self.cluster.running(self.to).filter(|_| is_there) else {
             if self.only {
                 self.answer(Err(Lost::Refused), &answer).await;
             }
@@ -247,6 +254,15 @@ pub(super) struct Wire {
     pub(super) from: NodeId,
 }
 
+impl Wire {
+    fn configured(&self, node: NodeId) -> String {
+        match node == self.from {
+            true => self.cluster.address(node),
+            false => first_address(node),
+        }
+    }
+}
+
 impl Transport for Wire {
     fn call(
         &self,
@@ -255,11 +271,33 @@ impl Transport for Wire {
         payload: Bytes,
         patience: Duration,
     ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
+        Box::pin(async move {
+            let address = self.configured(target);
+            self.call_at(target, &address, kind, payload, patience)
+                .await
+        })
+    }
+
+    fn configured_address(&self, node: NodeId) -> Option<String> {
+        Some(self.configured(node))
+    }
+
+    fn call_at<'a>(
+        &'a self,
+        target: NodeId,
+        address: &'a str,
+        kind: u32,
+        payload: Bytes,
+        patience: Duration,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
         let from = self.from;
         note!(
             "raft {from}->{target} kind {kind} {:08x}",
             crc32fast::hash(&payload)
         );
+        if matches!(kind, kind::PRE_VOTE | kind::VOTE) {
+            judge::count("requests for votes");
+        }
         if kind == kind::SNAPSHOT {
             judge::count("pieces of snapshots sent");
         }
@@ -286,7 +324,8 @@ impl Transport for Wire {
             })
         });
         Box::pin(async move {
-            match call(&self.cluster, from, target, patience, false, serve).await {
+            let to = (target, address);
+            match call(&self.cluster, from, to, patience, false, serve).await {
                 Ok(Ok(answer)) => Ok(answer),
                 Ok(Err(error)) => Err(TransportError::Refused(error.to_string())),
                 Err(Lost::Refused) => Err(TransportError::Unreachable("not running".to_owned())),

@@ -66,9 +66,11 @@ pub(super) async fn lose_disk(cluster: &Arc<Cluster>) {
     let unlucky = dice::pick(&members);
     // Untold, a founder would found the group again with those who have never seen it.
     let mut founders = cluster.founders.iter();
-    let told = dice::one_in(2) || !founders.all(|node| has_caught_up(cluster, *node));
+    // One whose configuration has no other node cannot ask, and does not open a damaged disk.
+    let is_alone = cluster.founders.iter().eq([&unlucky]);
+    let told = dice::one_in(2) || is_alone || !founders.all(|node| has_caught_up(cluster, *node));
     // A power cut could leave what is damaged as if it had not been written yet.
-    let damaged = dice::one_in(2);
+    let damaged = dice::one_in(2) && !is_alone;
     cluster.kill(unlucky, !damaged);
     match damaged {
         true => cluster.damage_disk(unlucky),

@@ -118,12 +118,18 @@ async fn story(bug: Option<Bug>) {
         tasks.push(tokio::spawn(client::run(
             Arc::clone(&cluster),
             number,
-            until_ms,
+            move || chronicle::now_ms() < until_ms,
         )));
     }
     for task in tasks {
         task.await.expect("no task of the story panics");
     }
+    conclude(&cluster).await;
+}
+
+/// The end of a run: the group comes to one state, which has all that the clients were told, also
+/// after a power cut.
+pub(super) async fn conclude(cluster: &Arc<Cluster>) {
     if judge::violation().is_some() {
         return;
     }
@@ -131,16 +137,16 @@ async fn story(bug: Option<Bug>) {
     for node in cluster.nodes() {
         cluster.start(node);
     }
-    let Some(lists) = converge(&cluster, 1).await else {
+    let Some(lists) = converge(cluster, 1).await else {
         return;
     };
     history::judge(&lists);
-    outages::power_cut(&cluster).await;
-    let Some(lists) = converge(&cluster, 2).await else {
+    outages::power_cut(cluster).await;
+    let Some(lists) = converge(cluster, 2).await else {
         return;
     };
     history::judge(&lists);
-    durable(&cluster, &lists);
+    durable(cluster, &lists);
 }
 
 /// Waits until the group leads, answers, and every member is in the same state; returns it.

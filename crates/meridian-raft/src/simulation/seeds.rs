@@ -5,7 +5,8 @@ use std::ops::Range;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::run::{Report, run};
+use super::member_drill::drill;
+use super::run::{Report, run, tell};
 
 /// Seeds of the usual test: as many as take some seconds.
 const SEEDS: Range<u64> = 0..50;
@@ -15,6 +16,9 @@ const SEEDS: Range<u64> = 0..50;
 /// before it was filled again, and wrote over what was committed.
 const FOUND: [u64; 4] = [10_280, 20_037, 100_007, 100_580];
 
+/// Seeds of the drill of member changes.
+const DRILL_SEEDS: Range<u64> = 0..4;
+
 fn seeds_wanted() -> Option<Range<u64>> {
     let text = std::env::var("MERIDIAN_SEEDS").ok()?;
     let (first, end) = text.split_once("..").expect("as in MERIDIAN_SEEDS=7..8");
@@ -23,13 +27,22 @@ fn seeds_wanted() -> Option<Range<u64>> {
 
 /// Runs seeds until one breaks a promise.
 fn run_all(seeds: impl IntoIterator<Item = u64>) -> BTreeMap<&'static str, u64> {
+    run_each(seeds, "no_order", |seed, traced| run(seed, None, traced))
+}
+
+/// The same with any kind of run; `test` begins the name of the test that replays one.
+fn run_each(
+    seeds: impl IntoIterator<Item = u64>,
+    test: &str,
+    run: impl Fn(u64, bool) -> Report,
+) -> BTreeMap<&'static str, u64> {
     let traced = std::env::var_os("MERIDIAN_TRACE").is_some();
     let began = Instant::now();
     let (mut virtual_time, mut total, mut count) = (Duration::ZERO, BTreeMap::new(), 0);
     for seed in seeds {
-        let report = run(seed, None, traced);
+        let report = run(seed, traced);
         if let Some(violation) = &report.violation {
-            fail(seed, violation, &report);
+            fail(seed, test, violation, &report);
         }
         eprintln!(
             "seed {seed}: digest {} of {} events",
@@ -51,11 +64,11 @@ fn run_all(seeds: impl IntoIterator<Item = u64>) -> BTreeMap<&'static str, u64> 
     total
 }
 
-fn fail(seed: u64, violation: &str, report: &Report) -> ! {
+fn fail(seed: u64, test: &str, violation: &str, report: &Report) -> ! {
     eprintln!("{}", report.last.join("\n"));
     let next = seed + 1;
     eprintln!(
-        "replay: MERIDIAN_SEEDS={seed}..{next} MERIDIAN_TRACE=1 cargo test -p meridian-raft --lib simulation::seeds::no_order"
+        "replay: MERIDIAN_SEEDS={seed}..{next} MERIDIAN_TRACE=1 cargo test -p meridian-raft --lib simulation::seeds::{test}"
     );
     panic!("seed {seed}: {violation}");
 }
@@ -117,6 +130,43 @@ fn no_order_of_faults_breaks_a_promise() {
             total.contains_key(what),
             "a check without an occasion proves nothing: {what}"
         );
+    }
+}
+
+#[test]
+fn changes_of_members_break_no_promise() {
+    let seeds = seeds_wanted().unwrap_or(DRILL_SEEDS);
+    let total = run_each(seeds.clone(), "changes", |seed, traced| {
+        tell(seed, traced, drill())
+    });
+    // Every run makes every change.
+    for (what, times) in [
+        ("member added", 4),
+        ("member moved", 3),
+        ("member removed", 4),
+        ("drill completed", 1),
+    ] {
+        let wanted = times * (seeds.end - seeds.start);
+        assert_eq!(total.get(what), Some(&wanted), "{what}");
+    }
+    if seeds != DRILL_SEEDS {
+        return;
+    }
+    for what in [
+        "acknowledged writes",
+        "change interrupted",
+        "dead member removed",
+        "durable on a majority",
+        "leader removed",
+        "linearizable",
+        "lost disk",
+        "messages to a wrong address",
+        "power cut",
+        "restored snapshots",
+        "the changing node killed",
+        "the leader killed",
+    ] {
+        assert!(total.contains_key(what), "no run had this: {what}");
     }
 }
 

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Bug;
-use super::cluster::Running;
+use super::cluster::{Running, first_address};
 use super::machine::entry;
 use super::network::{self, Lost, Serve};
 use crate::{NodeId, ProposeError};
@@ -78,13 +78,19 @@ pub(super) fn serve(running: Running, ask: Ask, may_forward: bool) -> BoxFuture<
     })
 }
 
+/// Where this node takes another one to be.
+fn address_of(running: &Running, node: NodeId) -> String {
+    let logged = running.group.membership().addresses.remove(&node);
+    logged.unwrap_or_else(|| first_address(node))
+}
+
 async fn forward(running: &Running, leader: NodeId, ask: Ask) -> Answer {
     let there: Serve<Answer> = Arc::new(move |there| serve(there, ask, false));
     let patience = PATIENCE + PAUSE;
     match network::call(
         &running.cluster,
         running.node,
-        leader,
+        (leader, &address_of(running, leader)),
         patience,
         true,
         there,
@@ -107,6 +113,8 @@ async fn read_barrier(running: &Running) -> bool {
                 let there: Serve<_> =
                     Arc::new(|there: Running| Box::pin(async move { read_index(&there).await }));
                 let (cluster, node) = (&running.cluster, running.node);
+                let address = address_of(running, leader);
+                let leader = (leader, address.as_str());
                 let asked = network::call(cluster, node, leader, PATIENCE / 4, true, there).await;
                 asked.unwrap_or(None)
             }

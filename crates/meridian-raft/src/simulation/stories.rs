@@ -17,7 +17,7 @@ use crate::types::Vote;
 use crate::writer::Waiter;
 
 /// Appends until it is answered.
-async fn append(cluster: &Arc<Cluster>, number: u64) {
+pub(super) async fn append(cluster: &Arc<Cluster>, number: u64) {
     let ask = Ask::Append {
         key: 0,
         number,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::{DiskFaults, Memory, StateStore};
+use crate::{DiskFaults, Memory, Quiescence, StateStore};
 
 /// ID of a node in its group.
 pub type NodeId = u64;
@@ -37,6 +37,9 @@ pub struct GroupConfig {
     /// that a restarted group has a leader at once. At most one node of a group should. Default:
     /// the member with the smallest id does.
     pub preferred: bool,
+    /// Lets the group stop its heartbeats and election timers while it is idle, if all its nodes
+    /// are in this process and have a clone of the same value. Default: they never stop.
+    pub quiescence: Option<Quiescence>,
     /// Where the group's state is kept by records, and under which name, for nodes with a directory
     /// to start from soon. Default: nowhere; the node starts from its last snapshot on disk.
     pub state_store: Option<(StateStore, String)>,
@@ -62,6 +65,7 @@ impl GroupConfig {
             heartbeat: Duration::from_millis(100),
             election_timeout_min: Duration::from_millis(600),
             election_timeout_max: Duration::from_millis(1200),
+            quiescence: None,
             state_store: None,
             fsync: Fsync::Durable,
             compaction: Compaction::default(),

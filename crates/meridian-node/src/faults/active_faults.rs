@@ -150,11 +150,6 @@ impl ActiveFaults {
         self.ask(false, |faults, now, _| faults.cuts(from, to, now))
     }
 
-    /// May what one region tells another, or the answer, be late now?
-    pub fn hinders(&self, from: &str, to: &str) -> bool {
-        self.ask(false, |faults, now, _| faults.hinders(from, to, now))
-    }
-
     /// The condition that a node is in now.
     pub fn condition(&self, region: &str, node: u64) -> Condition {
         self.ask(Condition::default(), |faults, now, _| {

@@ -4,3 +4,4 @@ pub mod active_faults;
 pub mod injection;
 pub mod messages;
 pub mod node_disk;
+pub mod quiescence;

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use meridian_api::{Crowd, OtherServices};
 use meridian_emulators::local_kms::Placement;
 use meridian_emulators::localstack::{ChaosRules, InitScripts};
-use meridian_kms::{AccountId, RegionName};
+use meridian_kms::AccountId;
 use meridian_raft::StateStore;
 use meridian_scenario::seed::Seed;
 use meridian_tls::ServerTls;
@@ -18,7 +18,9 @@ use crate::config::access::Access;
 use crate::config::node_config::NodeConfig;
 use crate::events::recent_events::RecentEvents;
 use crate::faults::active_faults::ActiveFaults;
+use crate::faults::quiescence::RegionQuiescence;
 use crate::http::replays::Replays;
+use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::metrics::Metrics;
 use crate::peers::directory::Directory;
 use crate::peers::network::Network;
@@ -53,7 +55,9 @@ pub struct Process {
     pub metrics: Metrics,
     /// The faults that the nodes obey.
     pub faults: ActiveFaults,
-    /// Those that came as rules of LocalStack's chaos API.
+    /// Stops the Raft timers of idle regions whose nodes are all in this process.
+    pub quiescence: RegionQuiescence,
+    /// The faults that came as rules of LocalStack's chaos API.
     pub chaos_rules: Arc<ChaosRules>,
     /// What has happened lately.
     pub recent_events: Arc<RecentEvents>,
@@ -150,16 +154,22 @@ impl Process {
         let crowd = resource_limits::crowd();
         resource_limits::no_core_dumps();
         let wrapping_keys = Arc::<WrappingKeys>::default();
+        let metrics = Metrics::new(faults.clone(), crowd.clone(), &wrapping_keys);
+        metrics.watch_certificates(CertificateMetrics {
+            network: directory.network(),
+            for_clients: settings.tls.clone(),
+        });
         Ok(Process {
             regions: Arc::new(AllRegions::new(directory.clone(), nodes, &generation)),
             directory,
             secrets: Arc::new(settings.secrets),
-            metrics: Metrics::new(faults.clone(), crowd.clone(), &wrapping_keys),
+            metrics,
             wrapping_keys,
             blocking_pool: BlockingPool::new(),
             crowd,
             request_log: Arc::new(RequestLog::new(faults.clone())),
             faults,
+            quiescence: RegionQuiescence::default(),
             chaos_rules: Arc::default(),
             recent_events: Arc::default(),
             generation,
@@ -192,12 +202,6 @@ impl Process {
     pub fn sealed_snapshot(&self, states: &States) -> Snapshot {
         let is_enforced = self.access.is_enforced();
         Snapshot::sealed(self.directory.names(), states, &self.secrets, is_enforced)
-    }
-
-    /// Whether it has all nodes of a region, which then end with it.
-    pub fn is_whole(&self, region: &RegionName) -> bool {
-        let nodes = self.directory.nodes(region);
-        nodes.iter().all(|node| self.regions.has(region, node.id))
     }
 }
 

@@ -17,7 +17,9 @@ use crate::config::node_config::{NodeConfig, TlsFiles};
 use crate::monitoring::event_observer::{EventObserver, observe};
 use crate::peers::listener::{bind, serve};
 use crate::peers::network::Network;
+use crate::peers::secret_check::SecretCheck;
 use crate::process::client_ports::{ClientPorts, Clients};
+use crate::process::membership::load_members;
 use crate::process::node::{Listeners, RunningNode};
 use crate::process::shared::{Process, ProcessSettings};
 use crate::recorder::fault_events::follow_faults;
@@ -111,9 +113,11 @@ impl RunningNodes {
             if let (Some(data_dir), region) = (config.data_dir.clone(), config.region.clone()) {
                 upgrade(move || meridian_compat::data::upgrade_node(&data_dir, &region)).await?;
             }
+            let check_values = secrets.vault(&config.region).check_values();
+            let secret_check = SecretCheck::new(config.name(), check_values);
             let settings = ProcessSettings {
                 regions: config.addresses(),
-                network: Arc::new(Network::Tcp(tls)),
+                network: Arc::new(Network::Tcp(tls, secret_check)),
                 secrets,
                 seed: None,
                 states_dir: config.data_dir.as_ref().map(|it| it.join(STATES)),
@@ -125,6 +129,7 @@ impl RunningNodes {
                 replays: None,
             };
             let process = Process::new(std::slice::from_ref(&config), settings)?;
+            load_members(&process.directory, &config).await;
             let listeners = Listeners::beside(Clients::Bound(clients), &process, &config).await?;
             let node = NewNode {
                 config,
@@ -164,6 +169,7 @@ impl RunningNodes {
             events: self.process.recent_events.clone(),
             directory: self.process.directory.clone(),
             regions: self.process.regions.clone(),
+            states: self.process.generation.get().states,
             faults: self.process.faults.clone(),
             metrics: self.process.metrics.clone(),
         };
@@ -290,7 +296,11 @@ enum Ended {
 impl Supervisor {
     /// Keeps the node running, and starts it first if there is none, until it is told to stop.
     async fn keep(mut self, node: Option<RunningNode>) -> StoppedNode {
-        let ports = self.run(node).await;
+        let (process, region) = (self.process.clone(), self.config.region.clone());
+        let ports = tokio::select! {
+            ports = self.run(node) => ports,
+            never = process.quiescence.follow_faults(&region, &process.faults) => match never {},
+        };
         let config = self.config;
         StoppedNode { config, ports }
     }
@@ -309,7 +319,7 @@ impl Supervisor {
                 () = node.crashed() => Ended::Crashed,
             };
             let replaced = node.is_replaced();
-            if matches!(ended, Ended::Stopped) && !self.process.is_whole(&region) {
+            if matches!(ended, Ended::Stopped) && !self.process.directory.is_in_process() {
                 node.leave().await;
             }
             self.process.regions.set(&region, id, None);

@@ -263,3 +263,6 @@ impl RunningCluster {
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -17,7 +17,7 @@ use meridian_kms::{About, Acknowledgement, Change, Feeding, Region, RegionName, 
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::background::leadership::{until_leading, until_not_leading};
+use crate::background::leadership::while_leading;
 use crate::peers::links::{LinkError, Links};
 use crate::state::raft_node::RaftNode;
 
@@ -29,8 +29,13 @@ pub struct Feeder {
     pub links: Arc<dyn Links>,
 }
 
-/// Feeds every other region, those too that are founded later. Runs until the node stops.
+/// Runs until the node stops.
 pub async fn run(feeder: Feeder) {
+    while_leading(feeder.node.group.leader_watch(), || feed_all(&feeder)).await;
+}
+
+/// Feeds every other region, those too that are founded later.
+async fn feed_all(feeder: &Feeder) {
     let node = &feeder.node;
     let mut regions = node.directory.follow();
     let (mut fed, mut feeders) = (BTreeSet::from([node.region.clone()]), JoinSet::new());
@@ -38,7 +43,8 @@ pub async fn run(feeder: Feeder) {
         let all = regions.borrow_and_update().clone();
         for places in all.iter() {
             if fed.insert(places.region.clone()) {
-                feeders.spawn(feed_while_leading(feeder.clone(), places.region.clone()));
+                let (feeder, peer) = (feeder.clone(), places.region.clone());
+                feeders.spawn(async move { feed(&feeder, &peer).await });
             }
         }
         if regions.changed().await.is_err() {
@@ -48,20 +54,7 @@ pub async fn run(feeder: Feeder) {
     }
 }
 
-async fn feed_while_leading(feeder: Feeder, peer: RegionName) {
-    let node = &feeder.node;
-    let mut status = node.watch_status();
-    while until_leading(&mut status).await {
-        let mut leading = node.watch_status();
-        tokio::select! {
-            biased;
-            () = until_not_leading(&mut leading) => {}
-            () = feed(&feeder, &peer) => return,
-        }
-    }
-}
-
-/// Sends facts to the peer region while this node leads. Returns when the node stops.
+/// Sends facts to the peer region. Returns when the node stops.
 async fn feed(feeder: &Feeder, peer: &RegionName) {
     let node = &*feeder.node;
     let mut views = node.view.follow();

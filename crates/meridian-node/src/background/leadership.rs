@@ -8,8 +8,24 @@ pub async fn until_leading(status: &mut watch::Receiver<Status>) -> bool {
     status.wait_for(Status::is_leader).await.is_ok()
 }
 
-/// Waits until this node does not lead, or has stopped.
-pub async fn until_not_leading(status: &mut watch::Receiver<Status>) {
-    // A closed channel means that the node has stopped: not leading either.
-    let _ = status.wait_for(|status| !status.is_leader()).await;
+/// Starts `task` whenever this node becomes the leader, and drops it when it no longer is. Returns
+/// when the task does, or the node has stopped.
+pub async fn while_leading<F: Future<Output = ()>>(
+    mut status: watch::Receiver<Status>,
+    task: impl Fn() -> F,
+) {
+    while until_leading(&mut status).await {
+        let deposed = async {
+            // A closed channel means that the node has stopped: not leading either.
+            let _ = status.wait_for(|status| !status.is_leader()).await;
+        };
+        tokio::select! {
+            biased;
+            () = deposed => {}
+            () = task() => return,
+        }
+        if status.has_changed().is_err() {
+            return;
+        }
+    }
 }

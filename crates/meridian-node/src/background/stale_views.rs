@@ -22,11 +22,12 @@ pub async fn run(node: Arc<RaftNode>) {
         let lag_ms = faults
             .borrow_and_update()
             .longest_lag_ms(region, node.id, now);
+        views.mark_unchanged();
         // Read before the state, which can then only be newer.
         let index = *node.group.applied().borrow();
         node.view.keep(lag_ms, index);
         tokio::select! {
-            changed = views.changed() => if changed.is_err() { return },
+            changed = views.changed(), if lag_ms.is_some() => if changed.is_err() { return },
             changed = faults.changed() => if changed.is_err() { return },
         }
     }

@@ -7,7 +7,7 @@ use meridian_chaos::{FactSummary, key_names};
 use meridian_crypto::{OsEntropy, Vault};
 use meridian_kms::{KeyRef, Region};
 
-use crate::background::leadership::{until_leading, until_not_leading};
+use crate::background::leadership::while_leading;
 use crate::state::raft_node::RaftNode;
 
 /// The machine's clock may be set while the task sleeps: it looks again after
@@ -20,15 +20,7 @@ const RETRY: Duration = Duration::from_millis(100);
 
 /// Runs until the node stops.
 pub async fn run(node: Arc<RaftNode>, vault: Arc<Vault>) {
-    let mut status = node.watch_status();
-    while until_leading(&mut status).await {
-        let mut leading = node.watch_status();
-        tokio::select! {
-            biased;
-            () = until_not_leading(&mut leading) => {}
-            () = tick(&node, &vault) => return,
-        }
-    }
+    while_leading(node.group.leader_watch(), || tick(&node, &vault)).await;
 }
 
 async fn tick(node: &RaftNode, vault: &Vault) {

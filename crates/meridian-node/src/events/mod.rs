@@ -4,3 +4,4 @@ pub mod all_events;
 pub mod annotate;
 pub mod event;
 pub mod recent_events;
+pub mod uncounted_calls;

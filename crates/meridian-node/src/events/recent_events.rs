@@ -16,6 +16,7 @@ use meridian_proto::node::v1::EventPosition;
 use tokio::sync::watch;
 
 use crate::events::event::{Event, LiveEvent};
+use crate::events::uncounted_calls::UncountedCalls;
 
 /// The time that is kept is kept in so many parts. The oldest is forgotten as a whole.
 const PARTS_MAX: usize = 9;
@@ -51,6 +52,7 @@ pub struct RecentEvents {
     requested: watch::Sender<u64>,
     /// How many of them the observer has carried out.
     refreshed: watch::Sender<u64>,
+    pub uncounted_calls: UncountedCalls,
 }
 
 #[derive(Default)]
@@ -109,6 +111,7 @@ impl Default for RecentEvents {
             next: watch::Sender::new(0),
             requested: watch::Sender::new(0),
             refreshed: watch::Sender::new(0),
+            uncounted_calls: UncountedCalls::default(),
         }
     }
 }

@@ -1,11 +1,14 @@
 //! Looks at the regions, the faults and the counted requests of a process and notes what has
-//! changed. Nothing that serves a call waits for it.
+//! changed. Nothing that serves a call waits for it. It polls while the cluster is busy, so that its
+//! work does not grow with the load, and sleeps otherwise.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use meridian_api::machine_now_ms;
+use meridian_chaos::Faults;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{Region, RegionName};
 
@@ -15,9 +18,13 @@ use crate::faults::active_faults::{ActiveFaults, active};
 use crate::monitoring::metrics::Metrics;
 use crate::peers::directory::Directory;
 use crate::routing::all_regions::AllRegions;
+use crate::state::region_states::RegionStates;
 
 /// How often to look while somebody follows the events, and else.
 const PAUSE: [Duration; 2] = [Duration::from_millis(20), Duration::from_millis(100)];
+
+/// Old events are forgotten at a look, so an idle cluster gets one now and then.
+const SLEEP_MAX: Duration = Duration::from_secs(60);
 
 /// Time whose calls make one sum.
 const SUM_LENGTH_MS: i64 = 1_000;
@@ -30,6 +37,7 @@ pub struct EventObserver {
     pub events: Arc<RecentEvents>,
     pub directory: Arc<Directory>,
     pub regions: Arc<AllRegions>,
+    pub states: Arc<RegionStates>,
     pub faults: ActiveFaults,
     pub metrics: Metrics,
 }
@@ -40,20 +48,43 @@ pub async fn observe(observer: EventObserver) {
     let mut now = ClusterState::default();
     let mut calls = CallCounts::default();
     let mut refresh_requests = events.refresh_requests();
+    let mut regions = observer.directory.follow();
+    // A node reports a state just before it shows it. So this is made one look ahead.
+    let mut update = None;
     loop {
         let requests = *refresh_requests.borrow_and_update();
+        regions.mark_unchanged();
         let next = current_state(&observer, &now);
         if !now.regions.is_empty()
             && next.names().starts_with(&now.names())
             && let Some(mut changes) = changes(&now, &next, events.now_ms(), &observer)
         {
-            changes.extend(calls.since_last(&observer.metrics, &next, events.now_ms()));
+            changes.extend(calls.since_last(&observer, &next, events.now_ms()));
             events.add(changes, &next);
         } else {
             events.begin_anew(next.clone());
         }
         events.refreshed(requests);
         now = next;
+
+        let earlier = update.replace(observer.states.next_update().boxed());
+        if let Some(mut earlier) = earlier
+            && (&mut earlier).now_or_never().is_none()
+            && !events.uncounted_calls.are_there()
+        {
+            let faults_differ = |set: &Faults, now_ms| active(set, now_ms) != now.faults;
+            tokio::select! {
+                () = earlier => {}
+                () = events.uncounted_calls.wait() => {}
+                () = observer.faults.until(faults_differ) => {}
+                () = tokio::time::sleep(SLEEP_MAX) => {}
+                _ = refresh_requests.changed() => {}
+                Ok(()) = regions.changed() => {}
+            }
+            calls.skip_to(events.now_ms());
+            update = None;
+            continue;
+        }
         let [busy, calm] = PAUSE;
         let pause = if events.is_followed() { busy } else { calm };
         let _ = tokio::time::timeout(pause, refresh_requests.changed()).await;
@@ -100,6 +131,10 @@ fn changes(
         }
         let empty = || Arc::new(Region::new(name.clone()));
         let old = old.unwrap_or_else(empty);
+        // Known without comparing any keys.
+        if new.keys().len().abs_diff(old.keys().len()) > CHANGES_MAX {
+            return None;
+        }
         let difference = new.difference(&old);
         if difference.changed.len() + difference.gone.len() > CHANGES_MAX {
             return None;
@@ -132,8 +167,18 @@ struct CallCounts {
 }
 
 impl CallCounts {
+    /// There was no call until now: the next sum is for the current second only.
+    fn skip_to(&mut self, at_ms: i64) {
+        self.at_ms = at_ms - at_ms % SUM_LENGTH_MS;
+    }
+
     /// The calls since the last sum, if it is time for the next one and there were any.
-    fn since_last(&mut self, metrics: &Metrics, now: &ClusterState, at_ms: i64) -> Option<Event> {
+    fn since_last(
+        &mut self,
+        observer: &EventObserver,
+        now: &ClusterState,
+        at_ms: i64,
+    ) -> Option<Event> {
         // Sums that begin a little later each time would leave a second without calls now and then.
         let at_ms = at_ms - at_ms % SUM_LENGTH_MS;
         let lasted_ms = at_ms - self.at_ms;
@@ -141,9 +186,10 @@ impl CallCounts {
             return None;
         }
         self.at_ms = at_ms;
+        observer.events.uncounted_calls.clear();
         let places: BTreeMap<_, _> = now.names().into_iter().zip(0..).collect();
         let mut sums = Vec::new();
-        for (region, operation, outcome, total) in metrics.request_counts() {
+        for (region, operation, outcome, total) in observer.metrics.request_counts() {
             let Some((name, place)) = places.get_key_value(region.as_str()) else {
                 continue;
             };

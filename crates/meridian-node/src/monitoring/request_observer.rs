@@ -25,6 +25,7 @@ impl Observer for RequestObserver {
         elapsed: Duration,
     ) {
         self.metrics.finished(region, operation, outcome, elapsed);
+        self.events.uncounted_calls.note();
     }
 
     fn refused(&self, call: &RefusedCall<'_>) {

@@ -49,6 +49,16 @@ impl RegionStates {
             .send_if_modified(|newest| newest.caught_up.insert(region.clone()));
     }
 
+    /// Waits for the next state of any region, counted from this call.
+    pub fn next_update(&self) -> impl Future<Output = ()> + use<> {
+        let mut newest = self.0.subscribe();
+        async move {
+            if newest.changed().await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
     /// The states of all regions at one instant.
     ///
     /// # Errors

@@ -59,16 +59,18 @@ fn main() -> ExitCode {
 }
 
 async fn run() -> ExitCode {
-    let cli = help::parse(meridian_compat::command::upgrade(
-        std::env::args_os().collect(),
-    ));
-    let format = cli.command.output();
-    let default_filter = match cli.command {
+    let arguments = meridian_compat::command::upgrade(std::env::args_os().collect());
+    let command = match commands::up::parse_up(&arguments) {
+        Some(args) => Command::Up(args),
+        None => help::parse(arguments).command,
+    };
+    let format = command.output();
+    let default_filter = match command {
         Command::Hunt(_) => QUIET_IN_HUNTS,
         _ => QUIET,
     };
     let done = match logging(default_filter) {
-        Ok(()) => commands::run(cli.command).await,
+        Ok(()) => commands::run(command).await,
         Err(error) => Err(error),
     };
     activity::clear();

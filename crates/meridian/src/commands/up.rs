@@ -4,6 +4,7 @@ mod detach;
 mod init;
 mod introduction;
 mod listen;
+mod shortcut;
 mod start_error;
 mod tls;
 
@@ -26,6 +27,7 @@ use crate::commands::up::detach::Ready;
 use crate::commands::up::init::OnFailure;
 use crate::commands::up::introduction::{addresses, banner};
 pub use crate::commands::up::listen::ListenArgs;
+pub use crate::commands::up::shortcut::parse_up;
 use crate::commands::up::start_error::advise;
 use crate::commands::up::tls::TlsArgs;
 use crate::console::{Console, bad, counted, good};

@@ -1,5 +1,9 @@
 //! What the system knows of a running process.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::time::Duration;
+
 use anyhow::Context as _;
 
 /// The kernel counts CPU time for other processes in hundredths of a second.
@@ -25,6 +29,56 @@ pub fn cpu_micros(pid: u32) -> anyhow::Result<u64> {
         Ok(field.parse()?)
     };
     Ok((ticks(11)? + ticks(12)?) * TICK_MICROS)
+}
+
+/// What the scheduler has counted.
+#[derive(Clone, Copy, Default)]
+pub struct Usage {
+    pub cpu: Duration,
+    /// How often a thread was given a core.
+    pub wakeups: u64,
+}
+
+/// The usage of each thread of a process. It is exact, where [`cpu_micros`] counts in steps of
+/// 10 ms, but it lacks the threads that have ended.
+pub struct ThreadUsage(BTreeMap<OsString, Usage>);
+
+impl ThreadUsage {
+    /// # Errors
+    /// There is no such process, or the kernel keeps no statistics of its scheduler.
+    pub fn of(pid: u32) -> anyhow::Result<ThreadUsage> {
+        let path = format!("/proc/{pid}/task");
+        let mut threads = BTreeMap::new();
+        for thread in std::fs::read_dir(&path).with_context(|| format!("reading {path}"))? {
+            let thread = thread?;
+            // It may just have ended.
+            let Ok(text) = std::fs::read_to_string(thread.path().join("schedstat")) else {
+                continue;
+            };
+            let fields: Vec<&str> = text.split_whitespace().collect();
+            let [cpu_nanos, _waited, wakeups] = fields[..] else {
+                anyhow::bail!("unexpected statistics of a thread in {path}: {text}");
+            };
+            let usage = Usage {
+                cpu: Duration::from_nanos(cpu_nanos.parse()?),
+                wakeups: wakeups.parse()?,
+            };
+            threads.insert(thread.file_name(), usage);
+        }
+        anyhow::ensure!(!threads.is_empty(), "no thread in {path} has a schedstat");
+        Ok(ThreadUsage(threads))
+    }
+
+    /// What all threads together have used since then.
+    pub fn since(&self, earlier: &ThreadUsage) -> Usage {
+        let mut sum = Usage::default();
+        for (thread, now) in &self.0 {
+            let before = earlier.0.get(thread).copied().unwrap_or_default();
+            sum.cpu += now.cpu.saturating_sub(before.cpu);
+            sum.wakeups += now.wakeups.saturating_sub(before.wakeups);
+        }
+        sum
+    }
 }
 
 /// Memory of a process that is resident, in bytes.

@@ -1,5 +1,7 @@
 //! Runs the `meridian` program, and measures its time and memory.
 
+pub mod up;
+
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -48,6 +50,11 @@ impl Program {
             report.skip("a benchmark of the `meridian` program", how);
         }
         found.map(Program)
+    }
+
+    /// Where it is.
+    pub fn path(&self) -> &Path {
+        &self.0
     }
 
     /// Runs it in a directory: `up` until the cluster is ready, and any other command to its end.

@@ -1,5 +1,5 @@
-//! How long a cluster takes to start, empty and with many keys: until it
-//! listens, until `GET /health` says yes, until it calls itself ready.
+//! How long a cluster takes from the start of its process until `GET /health` says yes: `meridian up`
+//! without keys, and one region with many.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,39 +9,84 @@ use bytes::Bytes;
 use crate::Effort;
 use crate::benchmarks::memory::mib;
 use crate::grpc::{Repeat, Unary, connect};
-use crate::http1::Http1;
-use crate::load::Load;
+use crate::load::{Load, median};
 use crate::process::cpu_micros;
+use crate::program::Program;
+use crate::program::up::{UpCommand, wait_until_healthy};
 use crate::report::{Report, Row, Target};
 use crate::server::{Server, data_directory};
 
 const CREATE_KEY: &str = "/meridian.v1.KeyManagement/CreateKey";
 const REGION: &str = "us-east-1";
 
-/// What `meridian up` starts when nobody says otherwise.
-const DEFAULT_REGIONS: [&str; 3] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
+/// How long `meridian up` may take with nine nodes and no keys, in milliseconds.
+const GOAL_MS: f64 = 100.0;
+
+/// The starts of one round, in their order.
+const CASES: [&str; 3] = ["in memory", "first start", "restart"];
 
 /// Clients that create keys at once.
 const CLIENTS: u64 = 128;
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let data = data_directory()?;
-    for case in ["three regions, first start", "three regions, no keys"] {
-        let server = start(&DEFAULT_REGIONS, 3, data.path(), report, case).await?;
-        server.stop().await?;
+    if let Some(program) = Program::find(report) {
+        without_keys(&program, effort, report).await?;
     }
     for (nodes, of) in [(1, "one node"), (3, "three nodes")] {
         let data = data_directory()?;
         let case = format!("{of}, first start");
-        let server = start(&[REGION], nodes, data.path(), report, &case).await?;
+        let server = start(nodes, data.path(), report, &case).await?;
         create_keys(&server, REGION, effort.keys).await?;
         server.stop().await?;
         let case = format!("{of}, {} keys", effort.keys);
-        let server = start(&[REGION], nodes, data.path(), report, &case).await?;
+        let server = start(nodes, data.path(), report, &case).await?;
         server.stop().await?;
     }
     Ok(())
+}
+
+async fn without_keys(
+    program: &Program,
+    effort: &Effort,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let sides = UpCommand::sides(program);
+    let mut rounds = Vec::new();
+    for _ in 0..effort.rounds {
+        rounds.push([times_ms(&sides[0]).await?, times_ms(&sides[1]).await?]);
+    }
+    for (at, case) in CASES.iter().enumerate() {
+        let [own, other] = [0, 1].map(|side| median(rounds.iter().map(|it| it[side][at])));
+        let ratios = rounds.iter().map(|[own, other]| own[at] / other[at]);
+        report.row(Row {
+            case: format!("{}, {case}", sides[0].name),
+            figure: format!("{own:.0} ms to /health 200"),
+            against: format!("{}: {other:.0} ms", sides[1].name),
+            ratio: Some(median(ratios)),
+            target: None,
+        });
+        report.row(Row {
+            case: format!("{case} against its goal"),
+            figure: format!("{own:.0} ms"),
+            against: format!("{GOAL_MS:.0} ms"),
+            ratio: Some(own / GOAL_MS),
+            target: Some(Target::AtMost(1.0)),
+        });
+    }
+    Ok(())
+}
+
+/// How long each of [`CASES`] takes.
+async fn times_ms(command: &UpCommand) -> anyhow::Result<Vec<f64>> {
+    let data = data_directory()?;
+    let mut times = Vec::new();
+    for data_dir in [None, Some(data.path()), Some(data.path())] {
+        let up = command.start(data_dir).await?;
+        times.push(up.start_time.as_secs_f64() * 1000.0);
+        up.stop().await?;
+    }
+    Ok(times)
 }
 
 /// Creates keys in one region, many at once.
@@ -61,19 +106,17 @@ pub async fn create_keys(server: &Server, region: &str, count: u64) -> anyhow::R
 }
 
 async fn start(
-    regions: &[&str],
     nodes_per_region: u64,
     data: &Path,
     report: &mut Report,
     case: &str,
 ) -> anyhow::Result<Server> {
-    let mut server = Server::starting_cluster(regions, nodes_per_region, data).await?;
+    let mut server = Server::starting_cluster(&[REGION], nodes_per_region, data).await?;
     let listens = server.age();
-    healthy(server.address()).await?;
+    wait_until_healthy(server.address()).await?;
     let healthy = server.age();
     let cpu = Duration::from_micros(cpu_micros(server.pid())?);
     server.ready().await?;
-    let is_default = regions.len() == DEFAULT_REGIONS.len();
     report.row(Row {
         case: case.to_owned(),
         figure: format!("{} ms to /health 200", healthy.as_millis()),
@@ -83,19 +126,7 @@ async fn start(
             cpu.as_millis(),
             mib(server.resident_bytes()?)
         ),
-        // Seconds, against the one second in which `up` has to be there.
-        ratio: is_default.then_some(healthy.as_secs_f64()),
-        target: is_default.then_some(Target::AtMost(1.0)),
+        ..Default::default()
     });
     Ok(server)
-}
-
-/// Asks until every region has a leader.
-async fn healthy(address: &str) -> anyhow::Result<()> {
-    let request = format!("GET /health HTTP/1.1\r\nHost: {address}\r\n\r\n");
-    let mut client = Http1::connect(address, request.into()).await?;
-    while client.send().await.is_err() {
-        tokio::time::sleep(Duration::from_millis(2)).await;
-    }
-    Ok(())
 }

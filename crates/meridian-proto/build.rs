@@ -8,6 +8,8 @@ mod aws_json;
 mod debug;
 #[path = "build/faults.rs"]
 mod faults;
+#[path = "build/native_async.rs"]
+mod native_async;
 #[path = "build/operations.rs"]
 mod operations;
 #[path = "build/schema.rs"]
@@ -48,7 +50,7 @@ fn main() {
     let for_clients = compiler.encode_file_descriptor_set();
     fs::write(out.join("descriptors.bin"), for_clients).expect("OUT_DIR is writable");
     compiler
-        .open_file("meridian/node/v1/node.proto")
+        .open_files(["node", "backup"].map(|file| format!("meridian/node/v1/{file}.proto")))
         .unwrap_or_else(|error| panic!("{error:?}"));
     let encoded = compiler.encode_file_descriptor_set();
     let pool = DescriptorPool::decode(encoded.as_slice()).expect("just encoded");
@@ -82,4 +84,7 @@ fn main() {
     config
         .compile_fds(files)
         .unwrap_or_else(|error| panic!("{error:?}"));
+    let path = out.join(format!("{NODE_PACKAGE}.rs"));
+    let generated = fs::read_to_string(&path).expect("just written");
+    fs::write(path, native_async::rewrite(&generated)).expect("OUT_DIR is writable");
 }

@@ -12,6 +12,7 @@ mod disk;
 mod events;
 mod faults;
 mod http;
+mod members;
 mod monitoring;
 mod peers;
 mod process;
@@ -30,7 +31,8 @@ pub use admin::call_interceptor::{CallInterceptor, CallInterceptor as Bystander}
 pub use admin::chaos_service::ChaosService;
 pub use admin::verdict::Verdict;
 pub use audit::audit_log::AuditFiles;
-pub use config::node_config::{Fsync, NodeConfig, NodeOverrides, Peer, TlsFiles};
+pub use config::node_config::{Fsync, NodeConfig, Peer, TlsFiles};
+pub use config::overrides::NodeOverrides;
 pub use config::xks::XksSettings;
 pub use faults::injection::Injection;
 pub use http::replays::Replays;

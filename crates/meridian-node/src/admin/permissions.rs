@@ -14,12 +14,13 @@ const INJECT_FAULT: Option<&str> = Some("meridian:InjectFault");
 const ADVANCE_CLOCK: Option<&str> = Some("meridian:AdvanceClock");
 const READ_HISTORY: Option<&str> = Some("meridian:ReadHistory");
 const SAVE_SNAPSHOT: Option<&str> = Some("meridian:SaveSnapshot");
+const CHANGE_MEMBERS: Option<&str> = Some("meridian:ChangeMembers");
 /// Whoever is known may look at how the cluster is. Clients ask for its regions and its time.
 const LOOK: Option<&str> = None;
 
 /// Each operation with its right and the pages that do the same; a path that ends with `/` stands
 /// for all that begin so.
-const OPERATIONS: [(&str, Option<&str>, &[&str]); 19] = [
+const OPERATIONS: [(&str, Option<&str>, &[&str]); 23] = [
     (
         "AddFault",
         INJECT_FAULT,
@@ -81,6 +82,10 @@ const OPERATIONS: [(&str, Option<&str>, &[&str]); 19] = [
     ("GetClock", LOOK, &["GET /clock"]),
     ("GetConvergence", LOOK, &["GET /convergence"]),
     ("ListRegions", LOOK, &["GET /regions"]),
+    ("ListMembers", LOOK, &["GET /members", "GET /members/"]),
+    ("AddMember", CHANGE_MEMBERS, &["POST /members"]),
+    ("UpdateMember", CHANGE_MEMBERS, &["PUT /members/"]),
+    ("RemoveMember", CHANGE_MEMBERS, &["DELETE /members/"]),
 ];
 
 /// What a request does, if it does anything to the cluster.

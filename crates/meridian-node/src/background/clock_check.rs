@@ -21,10 +21,10 @@ const RETRY: Duration = Duration::from_millis(100);
 /// Runs until the node stops.
 pub async fn run(node: Arc<RaftNode>) {
     let clock = node.view.clock();
-    let nodes = node.directory.nodes(&node.region);
-    let majority = nodes.len() / 2 + 1;
     let mut was_wrong = false;
     loop {
+        let nodes = node.directory.nodes(&node.region);
+        let majority = nodes.len() / 2 + 1;
         let reading = Reading::take();
         let others = nodes.iter().filter(|peer| peer.id != node.id);
         let asked = join_all(others.map(|peer| behind_ms(&node, peer))).await;

@@ -1,6 +1,8 @@
 //! What a user configures for a node.
 
 pub mod access;
+mod fsync;
 pub mod node_config;
-mod toml_file;
+pub mod overrides;
+pub mod toml_file;
 pub mod xks;

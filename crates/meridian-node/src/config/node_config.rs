@@ -13,23 +13,14 @@ use meridian_raft::NodeId;
 use meridian_tls::ServerTls;
 use serde::{Deserialize, Deserializer, Serialize};
 
+pub use crate::config::fsync::Fsync;
+use crate::config::overrides::NodeOverrides;
 use crate::config::toml_file::{self, check_address, expand_home};
 use crate::config::xks::XksSettings;
 use crate::secrets::key_files::refuse_public;
 use crate::topology::addresses::{NodeAddress, RegionAddresses};
 use crate::topology::limits::check_region_count;
 use crate::topology::node_name::NodeName;
-
-/// Whether writes are synced to disk before they are acknowledged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-pub enum Fsync {
-    /// Sync each write to disk (fdatasync), so that it survives a power failure.
-    #[default]
-    Durable,
-    /// Leave syncing to the operating system. Writes survive only a crash of the process.
-    ProcessCrash,
-}
 
 /// One node of the cluster, as every node's configuration lists it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,11 +44,17 @@ pub struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// Reads both.
+    /// Reads both, and again whenever one of them has changed.
     ///
     /// # Errors
     /// A file cannot be read, or is not what it has to be.
     pub fn read(&self) -> anyhow::Result<ServerTls> {
+        let paths = vec![self.certificate_file.clone(), self.key_file.clone()];
+        let files = self.clone();
+        ServerTls::reloading(paths, move || files.read_once())
+    }
+
+    fn read_once(&self) -> anyhow::Result<ServerTls> {
         let read = |file: &Path| read_secret_text(file, CERTIFICATE_FILE);
         refuse_public(&self.key_file)?;
         let (certificate, key) = (read(&self.certificate_file)?, read(&self.key_file)?);
@@ -102,9 +99,9 @@ pub struct NodeConfig {
     /// node issues its own certificate, under an authority derived from the cluster's secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_certificate_file: Option<PathBuf>,
-    /// Whether this node replaces one that lost its disk, in a region that exists. With an empty
-    /// directory it does not found the region, and votes only after it has copied the others' data.
-    /// Default: no.
+    /// Whether this node is added to a region that exists, or replaces one that lost its disk. With
+    /// an empty directory it does not found the region, and votes only after it has copied the
+    /// others' data. Default: no.
     #[serde(default)]
     pub joins: bool,
     /// Whether faults may be injected and time may be moved. Default: no.
@@ -153,7 +150,8 @@ pub struct NodeConfig {
     /// Where the proxies of external key stores are. Default: there are none.
     #[serde(default, skip_serializing_if = "XksSettings::is_default")]
     pub xks: XksSettings,
-    /// Every node of the cluster, by region, this one included.
+    /// Every node of the cluster, by region, this one included. A region that exists has its members
+    /// in its Raft log.
     pub regions: BTreeMap<RegionName, Vec<Peer>>,
 }
 
@@ -175,74 +173,6 @@ pub fn compaction_bytes_default() -> u64 {
 /// See [`NodeConfig::compaction_keep_entries`].
 pub fn compaction_keep_entries_default() -> u64 {
     4096
-}
-
-/// Settings from flags and environment; each overrides the file.
-#[derive(Clone, Debug, Default, Serialize, clap::Args)]
-pub struct NodeOverrides {
-    /// The region that this node serves.
-    #[arg(long, env = "MERIDIAN_REGION")]
-    pub region: Option<String>,
-    /// This node's ID in its region, starting at 1.
-    #[arg(long, env = "MERIDIAN_NODE_ID")]
-    pub node_id: Option<NodeId>,
-    /// Address (HOST:PORT) of this node's endpoint for clients.
-    #[arg(long, env = "MERIDIAN_LISTEN")]
-    pub listen: Option<String>,
-    /// Allow unauthenticated access from other hosts.
-    #[arg(long, env = "MERIDIAN_PUBLIC")]
-    pub public: Option<bool>,
-    /// Address (HOST:PORT) to listen on for other nodes.
-    #[arg(long, env = "MERIDIAN_PEER_LISTEN")]
-    pub peer_listen: Option<String>,
-    /// Address (HOST:PORT) of a cluster endpoint, which serves all regions.
-    #[arg(long, env = "MERIDIAN_FRONT_DOOR")]
-    pub front_door: Option<String>,
-    /// Directory for the Raft log and snapshots.
-    #[arg(long, env = "MERIDIAN_DATA_DIR")]
-    pub data_dir: Option<PathBuf>,
-    /// File with the secret that all regions share.
-    #[arg(long, env = "MERIDIAN_CLUSTER_SECRET_FILE")]
-    pub cluster_secret_file: Option<PathBuf>,
-    /// File with the region's root key.
-    #[arg(long, env = "MERIDIAN_ROOT_KEY_FILE")]
-    pub root_key_file: Option<PathBuf>,
-    /// PEM file with the node's certificate and private key.
-    #[arg(long, env = "MERIDIAN_NODE_CERTIFICATE_FILE")]
-    pub node_certificate_file: Option<PathBuf>,
-    /// Join the region as the replacement for a node that lost its disk.
-    #[arg(long, env = "MERIDIAN_JOINS")]
-    pub joins: Option<bool>,
-    /// Allow clients to inject faults and advance the clock.
-    #[arg(long, env = "MERIDIAN_ALLOW_CHAOS")]
-    pub allow_chaos: Option<bool>,
-    /// Write CloudTrail records to this file.
-    #[arg(long, env = "MERIDIAN_AUDIT_FILE")]
-    pub audit_file: Option<PathBuf>,
-    /// Write EventBridge events to this file.
-    #[arg(long, env = "MERIDIAN_EVENTS_FILE")]
-    pub events_file: Option<PathBuf>,
-    /// Record this node's history in this directory, for `meridian judge`.
-    #[arg(long, env = "MERIDIAN_RECORD_DIR")]
-    pub record_dir: Option<PathBuf>,
-    /// Whether writes are synced to disk before they are acknowledged.
-    #[arg(long, env = "MERIDIAN_FSYNC")]
-    pub fsync: Option<Fsync>,
-    /// Compact the Raft log after it has grown by this many bytes.
-    #[arg(long, env = "MERIDIAN_COMPACTION_BYTES")]
-    pub compaction_bytes: Option<u64>,
-    /// Compact the Raft log after it has grown by this many entries.
-    #[arg(long, env = "MERIDIAN_COMPACTION_ENTRIES")]
-    pub compaction_entries: Option<u64>,
-    /// Log entries to keep after compaction, so that lagging followers can catch up.
-    #[arg(long, env = "MERIDIAN_COMPACTION_KEEP_ENTRIES")]
-    pub compaction_keep_entries: Option<u64>,
-    /// Seed file with accounts, principals and keys.
-    #[arg(long, env = "MERIDIAN_SEED_FILE")]
-    pub seed_file: Option<PathBuf>,
-    /// Throttle requests at the AWS KMS request quotas multiplied by this factor.
-    #[arg(long, env = "MERIDIAN_THROTTLE")]
-    pub throttle: Option<f64>,
 }
 
 impl NodeConfig {

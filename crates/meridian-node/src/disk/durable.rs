@@ -35,6 +35,16 @@ pub fn create_file(path: &Path, content: &[u8]) -> io::Result<()> {
     }
 }
 
+/// Writes a file whole or not at all, in place of any that exists.
+pub fn replace_file(path: &Path, content: &[u8]) -> io::Result<()> {
+    let new = path.with_extension("new");
+    let mut file = File::create(&new)?;
+    file.write_all(content)?;
+    file.sync_all()?;
+    std::fs::rename(new, path)?;
+    sync_name(path)
+}
+
 /// Saves the name of a file or a directory.
 pub fn sync_name(path: &Path) -> io::Result<()> {
     match File::open(directory_of(path)).and_then(|it| it.sync_all()) {

@@ -1,4 +1,5 @@
 //! Data directories: durable file creation, and the files that say whose data they hold.
 
 pub mod durable;
+pub mod members_file;
 pub mod ownership;

@@ -2,8 +2,8 @@
 //! data of another region, or without the keys that sealed it, could open
 //! nothing of what it finds, and would say so only to its clients.
 
-use std::fs::{DirBuilder, File};
-use std::io::{ErrorKind, Write as _};
+use std::fs::DirBuilder;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -22,6 +22,10 @@ const NODES: &str = "meridian-nodes-v1";
 
 /// Where a region's note is, in the directory of the region.
 const NODES_FILE: &str = "nodes";
+
+/// A node that the others refuse has noted its wrong secret, but has received no data.
+const IF_REFUSED: &str = "Empty the directory only if the other nodes refused this node and you \
+                          have corrected the file since";
 
 /// Notes in a node's directory whose data it will hold, or compares.
 ///
@@ -43,13 +47,13 @@ pub fn claim(data_dir: &Path, region: &RegionName, vault: &Vault) -> anyhow::Res
     );
     anyhow::ensure!(
         *its_root == root,
-        "the root key of {region} does not match the data in {directory}: restore the original \
-         key file, or choose another directory"
+        "the root key of {region} does not match the data in {directory}: restore the key file \
+         that the region was created with, because a root key cannot be rotated. {IF_REFUSED}"
     );
     anyhow::ensure!(
         *its_cluster == cluster,
-        "the cluster secret does not match the data in {directory}: restore the original key \
-         file, or choose another directory"
+        "the cluster secret does not match the data in {directory}: restore the key file \
+         that the cluster was created with, because it cannot be rotated. {IF_REFUSED}"
     );
     Ok(())
 }
@@ -154,12 +158,7 @@ fn write(path: &Path, text: &str) -> std::io::Result<()> {
     if let Some(directory) = path.parent() {
         durable::create_directories(&mut DirBuilder::new(), directory)?;
     }
-    let new = path.with_extension("new");
-    let mut file = File::create(&new)?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    std::fs::rename(new, path)?;
-    durable::sync_name(path)
+    durable::replace_file(path, text.as_bytes())
 }
 
 #[cfg(test)]

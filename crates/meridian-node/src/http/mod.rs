@@ -7,6 +7,8 @@ pub mod emulator_backend;
 pub mod events;
 mod host_check;
 pub mod lifecycle;
+pub mod members;
+pub mod ready;
 pub mod replays;
 pub mod requests;
 pub mod status;

@@ -1,22 +1,17 @@
 //! `GET /health`, `/regions` and `/metrics`.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use meridian_emulators::localstack::InitScripts;
-use meridian_proto::node::v1::{StatusRequest, StatusResponse};
 use serde::Serialize;
 
+use crate::members::survey::{NodeSurvey, RegionSurvey, survey};
 use crate::monitoring::metrics::Metrics;
 use crate::peers::directory::Directory;
-use crate::topology::addresses::{NodeAddress, RegionAddresses};
-
-/// How long a node may take to say how it is.
-const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What the status pages need.
 #[derive(Clone)]
@@ -40,7 +35,11 @@ struct RegionStatus {
     leader: Option<u64>,
     /// How far the region's time was moved forward.
     clock_offset_ms: i64,
+    /// The members that vote.
     nodes: Vec<NodeStatus>,
+    /// Learners, and nodes that run without being members.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    non_members: Vec<NodeStatus>,
     /// Whether the region has its keys of the seed, according to its leader.
     #[serde(skip)]
     seeded: bool,
@@ -58,12 +57,20 @@ struct NodeStatus {
     term: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     applied_index: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    /// Why it refuses clients, and the remedy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problem: Option<String>,
 }
 
 /// `GET /health`.
 #[derive(Serialize)]
 struct Health {
-    status: &'static str,
+    status: String,
+    /// The cause and the remedy, if this node refuses clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
     regions_without_leader: Vec<String>,
     /// Regions that do not have all their keys of the seed yet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -107,12 +114,17 @@ impl StatusPages {
             (true, true) if !self.init_scripts.are_completed() => "init scripts are running",
             (true, true) => "ok",
         };
-        let code = match status {
+        let (status, message) = match self.directory.own_problem.get() {
+            Some(problem) => (problem.status, Some(problem.message)),
+            None => (status.to_owned(), None),
+        };
+        let code = match status.as_str() {
             "ok" => StatusCode::OK,
             _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         let health = Health {
             status,
+            message,
             regions_without_leader,
             regions_without_seed,
         };
@@ -120,55 +132,38 @@ impl StatusPages {
     }
 
     async fn regions(&self) -> Vec<RegionStatus> {
-        let all = self.directory.all();
-        futures::future::join_all(all.iter().map(|places| self.region(places))).await
-    }
-
-    async fn region(&self, places: &RegionAddresses) -> RegionStatus {
-        let nodes = places.nodes.iter();
-        let answers = futures::future::join_all(nodes.clone().map(|place| self.ask(place))).await;
-        // If two nodes name different leaders, the one in the later term is right. A leader counts
-        // only if it agrees that it leads.
-        let leads =
-            |answer: &&StatusResponse| answer.leader_id != 0 && answer.leader_id == answer.node_id;
-        let leader = answers
-            .iter()
-            .flatten()
-            .filter(leads)
-            .max_by_key(|answer| answer.term);
-        // Time only moves forward, so the node with the greatest offset knows best.
-        let offsets = answers
-            .iter()
-            .flatten()
-            .map(|answer| answer.clock_offset_ms);
-        RegionStatus {
-            region: places.region.to_string(),
-            address: places.address.clone(),
-            leader: leader.map(|answer| answer.node_id),
-            clock_offset_ms: offsets.max().unwrap_or_default(),
-            seeded: leader.is_some_and(|answer| answer.seeded),
-            nodes: nodes
-                .zip(&answers)
-                .map(|(place, answer)| node(place, answer))
-                .collect(),
-        }
-    }
-
-    async fn ask(&self, place: &NodeAddress) -> Option<StatusResponse> {
-        let mut client = self.directory.client(&place.peer_address).ok()?;
-        let asked = tokio::time::timeout(STATUS_TIMEOUT, client.status(StatusRequest {})).await;
-        Some(asked.ok()?.ok()?.into_inner())
+        survey(&self.directory).await.iter().map(region).collect()
     }
 }
 
-fn node(place: &NodeAddress, answer: &Option<StatusResponse>) -> NodeStatus {
+fn region(survey: &RegionSurvey) -> RegionStatus {
+    let leader = survey.leader();
+    // Time only moves forward, so the node with the greatest offset knows best.
+    let offsets = survey.statuses().map(|it| it.clock_offset_ms);
+    let voters = survey.voters.iter().map(|it| node(it, it.is_up()));
+    let others = survey.non_voters.iter();
+    RegionStatus {
+        region: survey.region.to_string(),
+        address: survey.address.clone(),
+        leader: leader.map(|it| it.node_id),
+        clock_offset_ms: offsets.max().unwrap_or_default(),
+        seeded: leader.is_some_and(|it| it.seeded),
+        nodes: voters.collect(),
+        non_members: others.map(|it| node(it, it.status.is_some())).collect(),
+    }
+}
+
+fn node(survey: &NodeSurvey, reachable: bool) -> NodeStatus {
+    let status = survey.status.as_ref();
     NodeStatus {
-        id: place.id,
-        peer_address: place.peer_address.clone(),
-        reachable: answer.is_some(),
-        address: answer.as_ref().map(|answer| answer.listen_address.clone()),
-        term: answer.as_ref().map(|answer| answer.term),
-        applied_index: answer.as_ref().map(|answer| answer.applied_index),
+        id: survey.id,
+        peer_address: survey.peer_address.clone(),
+        reachable,
+        address: status.map(|it| it.listen_address.clone()),
+        term: status.map(|it| it.term),
+        applied_index: status.map(|it| it.applied_index),
+        version: survey.version.clone(),
+        problem: survey.problem.as_ref().map(|it| it.message.clone()),
     }
 }
 

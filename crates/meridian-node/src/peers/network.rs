@@ -14,7 +14,7 @@ use hyper_util::rt::TokioIo;
 use meridian_api::{Arrival, Arrivals, Duplex};
 use meridian_tls::NodeTls;
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::DuplexStream;
+use tokio::io::{AsyncBufReadExt as _, DuplexStream};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tonic::transport::{Channel, Endpoint};
@@ -22,6 +22,8 @@ use tower::service_fn;
 
 use crate::peers::address::Address;
 use crate::peers::listener::bind;
+use crate::peers::raft_stream::{self, IncomingStreams};
+use crate::peers::secret_check::{EXPORTER_LABEL, SecretCheck, Side};
 use crate::topology::node_name::NodeName;
 
 /// How long it may take to connect, before the next node is tried. A machine that is gone does not
@@ -68,11 +70,18 @@ pub fn never_sent(status: &tonic::Status) -> bool {
     })
 }
 
+/// The connections that other nodes open, by what they carry.
+pub struct PeerListener {
+    pub grpc: Arrivals,
+    /// These arrive only while `grpc` is polled.
+    pub raft: IncomingStreams,
+}
+
 pub enum Network {
     /// All nodes are in this process. An address is the name of a pipe.
     Pipes(Mutex<HashMap<String, mpsc::UnboundedSender<DuplexStream>>>),
     /// Every node has a process to itself.
-    Tcp(NodeTls),
+    Tcp(NodeTls, SecretCheck),
 }
 
 impl Network {
@@ -81,13 +90,22 @@ impl Network {
         Arc::new(Network::Pipes(Mutex::default()))
     }
 
+    /// The comparisons of secrets with other nodes. There are none within one process.
+    pub fn secret_check(&self) -> Option<&SecretCheck> {
+        match self {
+            Network::Pipes(_) => None,
+            Network::Tcp(_, secrets) => Some(secrets),
+        }
+    }
+
     /// Begins to listen at an address for other nodes. Their requests carry their [`NodeName`],
     /// unless they come from this process.
     ///
     /// # Errors
     /// The address is taken.
-    pub async fn listen(self: &Arc<Network>, address: &str) -> anyhow::Result<Arrivals> {
-        match &**self {
+    pub async fn listen(self: &Arc<Network>, address: &str) -> anyhow::Result<PeerListener> {
+        let (streams, raft) = mpsc::channel(HANDSHAKES_MAX);
+        let grpc = match &**self {
             Network::Pipes(pipes) => {
                 let (sender, arriving) = mpsc::unbounded_channel();
                 let mut pipes = pipes.lock().unwrap_or_else(PoisonError::into_inner);
@@ -96,9 +114,9 @@ impl Network {
                     let stream = arriving.recv().await?;
                     Some((Arrival::new(stream), arriving))
                 };
-                Ok(stream::unfold(arriving, next).boxed())
+                stream::unfold(arriving, next).boxed()
             }
-            Network::Tcp(_) => {
+            Network::Tcp(..) => {
                 let (network, listener) = (self.clone(), bind(address).await?);
                 let arriving = stream::unfold(listener, async |mut listener| {
                     let (stream, _) = Listener::accept(&mut listener).await;
@@ -106,7 +124,8 @@ impl Network {
                 });
                 let mut newest = VecDeque::new();
                 let known = arriving.map(move |stream| {
-                    let (introduced, handle) = abortable(network.clone().introduced(stream));
+                    let introduced = network.clone().introduced(stream, streams.clone());
+                    let (introduced, handle) = abortable(introduced);
                     newest.push_back(handle);
                     if newest.len() > HANDSHAKES_MAX
                         && let Some(oldest) = newest.pop_front()
@@ -116,25 +135,41 @@ impl Network {
                     introduced
                 });
                 let known = known.buffer_unordered(HANDSHAKES_MAX + 1);
-                Ok(known.filter_map(async |arrival| arrival.ok()?).boxed())
+                known.filter_map(async |arrival| arrival.ok()?).boxed()
             }
-        }
+        };
+        Ok(PeerListener { grpc, raft })
     }
 
-    /// Finds out who calls.
-    async fn introduced(self: Arc<Network>, stream: TcpStream) -> Option<Arrival> {
-        let Network::Tcp(tls) = &*self else {
+    /// Finds out who calls. Returns a connection for gRPC, and sends one for Raft to `raft`.
+    async fn introduced(
+        self: Arc<Network>,
+        stream: TcpStream,
+        raft: mpsc::Sender<(NodeName, Box<dyn Duplex>)>,
+    ) -> Option<Arrival> {
+        let Network::Tcp(tls, secrets) = &*self else {
             return None;
         };
         let introduced = async {
             set_options(&stream)?;
-            let (stream, name) = tls.accept(stream).await?;
+            let (mut stream, name) = tls.accept(stream).await?;
             let name: NodeName = name.parse()?;
-            io::Result::Ok(Arrival::new(stream).carrying(name))
+            let session = stream.get_ref().1;
+            let exported = session.export_keying_material([0; 32], EXPORTER_LABEL, None);
+            let exported = exported.map_err(io::Error::other)?;
+            let compared = secrets.compare(&mut stream, &exported, Side::Server, &name);
+            compared.await?;
+            if stream.fill_buf().await?.first() == Some(&raft_stream::PREFACE) {
+                stream.consume(1);
+                // If it is not served, it is closed, and the caller goes on with gRPC.
+                let _ = raft.try_send((name, Box::new(stream)));
+                return Ok(None);
+            }
+            io::Result::Ok(Some(Arrival::new(stream).carrying(name)))
         };
         let introduced = tokio::time::timeout(INTRODUCED_WITHIN, introduced).await;
         match introduced.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
-            Ok(arrival) => Some(arrival),
+            Ok(arrival) => arrival,
             Err(error) if error.kind() == io::ErrorKind::Unsupported => {
                 tracing::warn!("rejected a connection: {error}");
                 None
@@ -155,7 +190,7 @@ impl Network {
             .initial_connection_window_size(8 << 20);
         let endpoint = match &**self {
             Network::Pipes(_) => endpoint,
-            Network::Tcp(_) => endpoint
+            Network::Tcp(..) => endpoint
                 .http2_keep_alive_interval(ALIVE_EVERY)
                 .keep_alive_timeout(ALIVE_WITHIN)
                 .keep_alive_while_idle(true),
@@ -184,7 +219,11 @@ impl Network {
         }))
     }
 
-    async fn connect(
+    /// Connects to a node, and checks that it is that one.
+    ///
+    /// # Errors
+    /// It does not answer in time, is another node, or has other secrets.
+    pub(super) async fn connect(
         &self,
         node: &NodeName,
         address: &Arc<Address>,
@@ -199,30 +238,36 @@ impl Network {
                     _ => Err(io::ErrorKind::ConnectionRefused.into()),
                 }
             }
-            Network::Tcp(tls) => {
+            Network::Tcp(tls, secrets) => {
                 let met = async {
                     let stream = TcpStream::connect(&*address.find().await?).await?;
                     set_options(&stream)?;
-                    tls.connect(stream)
-                        .await
-                        .map_err(|error| match error.kind() {
-                            io::ErrorKind::InvalidData => {
-                                io::Error::other(format!("it belongs to another cluster: {error}"))
-                            }
-                            _ => error,
-                        })
+                    let connected = tls.connect(stream).await;
+                    let (mut stream, name) = connected.map_err(|error| match error.kind() {
+                        io::ErrorKind::InvalidData => {
+                            io::Error::other(format!("it belongs to another cluster: {error}"))
+                        }
+                        _ => error,
+                    })?;
+                    let met: NodeName = name.parse()?;
+                    if met != *node {
+                        return Err(io::Error::other(format!(
+                            "found {met} at that address: correct the address in [[regions.{}]] \
+                             or in `meridian member`",
+                            node.region
+                        )));
+                    }
+                    let session = stream.get_ref().1;
+                    let exported = session.export_keying_material([0; 32], EXPORTER_LABEL, None);
+                    let exported = exported.map_err(io::Error::other)?;
+                    let compared = secrets.compare(&mut stream, &exported, Side::Client, node);
+                    compared.await?;
+                    Ok(stream)
                 };
-                let met = tokio::time::timeout(CONNECT_WITHIN, met).await;
-                let (stream, name) =
-                    met.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
-                let met: NodeName = name.parse()?;
-                if met != *node {
-                    return Err(io::Error::other(format!(
-                        "found {met} at that address: correct the address in [[regions.{}]]",
-                        node.region
-                    )));
+                match tokio::time::timeout(CONNECT_WITHIN, met).await {
+                    Ok(stream) => Ok(Box::new(stream?)),
+                    Err(_) => Err(io::ErrorKind::TimedOut.into()),
                 }
-                Ok(Box::new(stream))
             }
         }
     }

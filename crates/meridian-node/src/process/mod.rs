@@ -1,10 +1,13 @@
 //! Assembles, starts and supervises the nodes of one process.
 
 pub mod client_ports;
+mod members_server;
+pub mod membership;
 pub mod node;
 pub mod node_faults;
 pub mod peer_server;
 pub mod resource_limits;
+mod restore;
 pub mod routes;
 pub mod shared;
 pub mod state_machine;

@@ -8,6 +8,8 @@ use anyhow::Context as _;
 use meridian_api::Arrivals;
 use meridian_crypto::Vault;
 use meridian_kms::Region;
+use meridian_proto::node::v1::backup_server::BackupServer;
+use meridian_proto::node::v1::members_server::MembersServer;
 use meridian_proto::node::v1::node_server::NodeServer;
 use meridian_raft::{Compaction, Group, GroupConfig, Memory};
 use tokio::sync::{RwLock, watch};
@@ -20,12 +22,18 @@ use crate::config::node_config::{Fsync, NodeConfig};
 use crate::disk::durable;
 use crate::disk::ownership::claim;
 use crate::faults::node_disk::NodeDisk;
+use crate::members::exchange::Announcements;
+use crate::members::follow;
 use crate::peers::directory::MESSAGE_BYTES_MAX;
 use crate::peers::fault_injection::{FaultyLinks, FaultyTransport};
 use crate::peers::links::{GrpcLinks, Links};
 use crate::peers::listener::{bind, serve};
-use crate::peers::raft_transport::GrpcTransport;
+use crate::peers::network::PeerListener;
+use crate::peers::raft_stream;
+use crate::peers::raft_transport::RaftTransport;
 use crate::process::client_ports::{ClientPorts, Clients};
+use crate::process::members_server::MembersService;
+use crate::process::membership;
 use crate::process::peer_server::PeerServer;
 use crate::process::shared::Process;
 use crate::process::state_machine::RegionMachine;
@@ -35,6 +43,7 @@ use crate::serving::authorization::Authorization;
 use crate::serving::kms::NodeKms;
 use crate::serving::services::Services;
 use crate::serving::xks_proxies::XksProxies;
+use crate::snapshot::offer::BackupService;
 use crate::state::clock::Clock;
 use crate::state::raft_node::RaftNode;
 use crate::state::view::View;
@@ -45,7 +54,7 @@ const LEAVE_WITHIN: Duration = Duration::from_secs(3);
 /// The listeners of one node, bound before it starts.
 pub struct Listeners {
     pub clients: Clients,
-    pub peers: Arrivals,
+    pub peers: PeerListener,
 }
 
 impl Listeners {
@@ -131,7 +140,15 @@ impl RunningNode {
             closing_peers: watch::Sender::new(false),
             accepts_calls: Arc::new(RwLock::new(true)),
         };
-        running.serve_peers(listeners.peers, config, &generation);
+        let announcements = Arc::<Announcements>::default();
+        let PeerListener { grpc, raft } = listeners.peers;
+        let streams = raft_stream::serve(raft, node.region.clone(), node.group.clone());
+        running.tasks.spawn(streams);
+        running.serve_peers(grpc, config, &generation, announcements.clone());
+        if !process.directory.is_in_process() {
+            let chaos = config.allow_chaos.then(|| process.chaos(true));
+            membership::spawn_tasks(&mut running.tasks, &node, config, announcements, chaos);
+        }
         running
             .tasks
             .spawn(usage_flush::run(node, uses, flush_requests));
@@ -141,8 +158,14 @@ impl RunningNode {
         Ok(running)
     }
 
-    fn serve_peers(&mut self, connections: Arrivals, config: &NodeConfig, generation: &Generation) {
-        let peer_server = PeerServer {
+    fn serve_peers(
+        &mut self,
+        connections: Arrivals,
+        config: &NodeConfig,
+        generation: &Generation,
+        announcements: Arc<Announcements>,
+    ) {
+        let peer = Arc::new(PeerServer {
             node: self.kms.node().clone(),
             kms: self.kms.clone(),
             recorder: generation.recorder.clone(),
@@ -152,11 +175,18 @@ impl RunningNode {
             events: self.process.recent_events.clone(),
             requests: self.process.request_log.clone(),
             listen_address: self.ports.address.to_string(),
-        };
-        let peer_service = NodeServer::new(peer_server)
+        });
+        let peer_service = NodeServer::from_arc(peer.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        let routes = tonic::service::Routes::new(peer_service).into_axum_router();
+        let backup = BackupService::new(peer.node.clone(), self.kms.vault().check_values());
+        let routes = tonic::service::Routes::new(peer_service)
+            .add_service(BackupServer::new(backup))
+            .add_service(MembersServer::new(MembersService {
+                peer,
+                announcements,
+            }))
+            .into_axum_router();
         let closing = self.closing_peers.subscribe();
         self.peers.spawn(serve(connections, routes.into(), closing));
     }
@@ -218,7 +248,7 @@ fn spawn_tasks(
     let mut tasks = JoinSet::new();
     tasks.spawn(cache_eviction::run(node.view.clone(), vault.clone()));
     tasks.spawn(stale_views::run(node.clone()));
-    if !process.is_whole(&node.region) {
+    if !process.directory.is_in_process() {
         tasks.spawn(clock_check::run(node.clone()));
     }
     tasks.spawn(ticker::run(node.clone(), vault.clone()));
@@ -252,10 +282,7 @@ async fn start_raft(
     let transport = FaultyTransport {
         region: region.clone(),
         node: node_id,
-        inner: Arc::new(GrpcTransport {
-            region: region.clone(),
-            directory: directory.clone(),
-        }),
+        inner: Arc::new(RaftTransport::new(region.clone(), directory.clone())),
         faults: faults.clone(),
     };
     let (machine, published) = RegionMachine::new(
@@ -265,6 +292,9 @@ async fn start_raft(
     );
     let mut group = group_config(config, process);
     group.memory = memory;
+    group.quiescence = directory
+        .is_in_process()
+        .then(|| process.quiescence.of(&region));
     group.joins = (replaces || config.joins) && group.members.len() > 1;
     let group = Group::start(group, machine, Arc::new(transport))
         .await
@@ -273,20 +303,25 @@ async fn start_raft(
         durable::sync_name(&log).with_context(|| format!("syncing {}", log.display()))?;
     }
     let mut clock = Clock::new(region.clone(), node_id, faults.clone());
-    if !process.is_whole(&region) {
+    if !directory.is_in_process() {
         clock = clock.compared();
     }
     let (view, states) = (View::new(published, clock), generation.states.clone());
     let node = RaftNode::new(group, view, directory.clone(), faults.clone(), states);
-    if process.is_whole(&region) {
+    if directory.is_in_process() {
         directory.set_local(&config.peer_listen, &node.group);
+    } else {
+        // Before the first client: the node may have been removed.
+        follow::update(&node);
     }
     Ok(Arc::new(node))
 }
 
 pub fn group_config(config: &NodeConfig, process: &Process) -> GroupConfig {
     let nodes = process.directory.nodes(&config.region);
-    let mut group = GroupConfig::new(config.node_id, nodes.iter().map(|place| place.id));
+    // A node that is not a member starts too, and waits to be added.
+    let ids = nodes.iter().map(|it| it.id).chain([config.node_id]);
+    let mut group = GroupConfig::new(config.node_id, ids);
     group.directory = config.log_dir();
     let state_store = process.state_store.clone();
     group.state_store = state_store.map(|store| (store, config.region.to_string()));

@@ -87,7 +87,6 @@ impl PeerServer {
 
 type PeerResult<T> = Result<Reply<T>, Status>;
 
-#[tonic::async_trait]
 impl Node for PeerServer {
     async fn raft(&self, call: Call<v1::RaftMessage>) -> PeerResult<v1::RaftMessage> {
         check_region(&call, self.node.region.as_str())?;
@@ -158,7 +157,7 @@ impl Node for PeerServer {
         self.check_receiver(&message.region)?;
         let caller = forwarded::caller(&message)?;
         let accepts_calls = self.accepts_calls.read().await;
-        if !*accepts_calls {
+        if !*accepts_calls || self.node.directory.own_problem.get().is_some() {
             return Ok(Reply::new(forwarded::not_leader()));
         }
         if message.operation == forwarded::QUERY {
@@ -200,6 +199,9 @@ impl Node for PeerServer {
         let message = call.into_inner();
         self.check_receiver(&message.region)?;
         let caller = forwarded::caller(&message)?;
+        if let Some(problem) = self.node.directory.own_problem.get() {
+            return Err(Status::unavailable(problem.message));
+        }
         let request = WatchKeySetRequest::decode(message.request).map_err(invalid)?;
         let states = self
             .kms
@@ -414,7 +416,7 @@ impl PeerServer {
 }
 
 /// Refuses a node that speaks for a region which is not its own. In one process there is none.
-fn check_region<T>(call: &Call<T>, region: &str) -> Result<(), Status> {
+pub fn check_region<T>(call: &Call<T>, region: &str) -> Result<(), Status> {
     match call.extensions().get::<NodeName>() {
         Some(sender) if sender.region.as_str() != region => Err(Status::permission_denied(
             format!("{sender} is not a node of {region}"),

@@ -56,7 +56,7 @@ impl RaftNode {
         RaftNode {
             region: view.applied().name().clone(),
             id: group.status().node_id,
-            status: group.status_watch(),
+            status: group.leader_watch(),
             group: Arc::new(group),
             view,
             directory,
@@ -67,7 +67,7 @@ impl RaftNode {
         }
     }
 
-    /// Follows the term, the leader and the log indexes.
+    /// Follows the term and the leader. The log indexes in it are not kept current.
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.status.clone()
     }

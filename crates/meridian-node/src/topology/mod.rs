@@ -3,4 +3,5 @@
 pub mod addresses;
 pub mod aws_regions;
 pub mod limits;
+pub mod members;
 pub mod node_name;

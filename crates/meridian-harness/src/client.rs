@@ -7,7 +7,7 @@ use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
 use http::{HeaderMap, Method, StatusCode};
-use http_body_util::BodyExt;
+use http_body_util::{BodyExt, Full};
 use meridian_judge::call::BYSTANDER;
 use meridian_kms::Response;
 use meridian_node::{ChaosService, RunningCluster};
@@ -76,7 +76,11 @@ pub struct RegionStatus {
     pub leader: Option<u64>,
     /// How far the region's time was moved forward.
     pub clock_offset_ms: u64,
+    /// The nodes that vote.
     pub nodes: Vec<NodeStatus>,
+    /// Nodes that are being added, or that run without being members.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub non_members: Vec<NodeStatus>,
 }
 
 /// A node in `GET /regions`.
@@ -84,6 +88,12 @@ pub struct RegionStatus {
 pub struct NodeStatus {
     pub id: u64,
     pub reachable: bool,
+    /// The release that it runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// Why it refuses clients, and the remedy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
 }
 
 /// `GET /health`, as far as a client needs it.
@@ -91,6 +101,8 @@ pub struct NodeStatus {
 pub struct Health {
     /// `ok`, or what is missing.
     pub status: String,
+    /// The cause and the remedy, if the node that answers refuses clients.
+    pub message: Option<String>,
     pub regions_without_leader: Vec<String>,
     #[serde(default)]
     pub regions_without_seed: Vec<String>,
@@ -199,8 +211,21 @@ impl Cluster {
     /// # Errors
     /// The cluster refuses, or does not answer.
     pub async fn post(&self, path: &str) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+        self.request(Method::POST, path, Vec::new()).await
+    }
+
+    /// The same with any method and body.
+    ///
+    /// # Errors
+    /// The cluster refuses, or does not answer.
+    pub async fn request(
+        &self,
+        method: Method,
+        path: &str,
+        body: Vec<u8>,
+    ) -> anyhow::Result<Zeroizing<Vec<u8>>> {
         let url = format!("{}{path}", self.endpoint);
-        let response = tokio::time::timeout(POST_TIMEOUT, self.send(Method::POST, path)).await;
+        let response = tokio::time::timeout(POST_TIMEOUT, self.send(method, path, body)).await;
         let response = response.unwrap_or_else(|_| Err(anyhow!("the request timed out")));
         let (status, body) = response.with_context(|| format!("calling {url}"))?;
         let body = Zeroizing::new(Vec::from(body));
@@ -219,17 +244,23 @@ impl Cluster {
     }
 
     /// Goes over the connection that gRPC uses: the front door speaks both.
-    async fn send(&self, method: Method, path: &str) -> anyhow::Result<(StatusCode, Bytes)> {
+    async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Vec<u8>,
+    ) -> anyhow::Result<(StatusCode, Bytes)> {
+        let body = Bytes::from(body);
         let request = http::Request::builder().method(&method).uri(path);
-        let mut request = request.body(tonic::body::Body::empty())?;
-        self.sign(request.headers_mut(), (method, path, &[]), ANY_REGION);
+        let mut request = request.body(tonic::body::Body::new(Full::new(body.clone())))?;
+        self.sign(request.headers_mut(), (method, path, &body), ANY_REGION);
         let mut channel = self.channel.clone();
         let (head, body) = channel.ready().await?.call(request).await?.into_parts();
         Ok((head.status, body.collect().await?.to_bytes()))
     }
 
     async fn get(&self, path: &str) -> anyhow::Result<Bytes> {
-        let (status, body) = self.send(Method::GET, path).await?;
+        let (status, body) = self.send(Method::GET, path, Vec::new()).await?;
         // A cluster that is not healthy answers with this one, and says why.
         let answered = status.is_success() || status == StatusCode::SERVICE_UNAVAILABLE;
         if status == StatusCode::FORBIDDEN {

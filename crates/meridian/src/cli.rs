@@ -8,8 +8,8 @@ pub use meridian_harness::client::{DEFAULT_ENDPOINT, DEFAULT_REGIONS};
 
 use crate::client::Cluster;
 use crate::commands::{
-    chaos, clock, completions, demo, down, env, health, hunt, judge, key, logs, node, replay,
-    reset, run, scenario, secrets, simulate, snapshot, status, test, up, verdict,
+    chaos, clock, completions, demo, down, env, health, hunt, judge, key, logs, member, node,
+    replay, reset, run, scenario, secrets, simulate, snapshot, status, test, up, verdict,
 };
 
 /// Reads where a front door shall listen: an address, or a port of this machine.
@@ -85,6 +85,12 @@ pub enum Command {
     Env(env::EnvArgs),
     /// Run one node of a multi-process cluster
     Node(node::NodeArgs),
+    /// List, add, move and remove the nodes of a running region
+    ///
+    /// Changes need a multi-process cluster, and the permission meridian:ChangeMembers if it
+    /// enforces authorization. A change that would leave a region without a majority is refused.
+    /// If a change is interrupted, run the same command again.
+    Member(member::MemberArgs),
     /// Create the keys and certificates for a multi-process cluster
     Secrets(secrets::SecretsArgs),
     /// Create, rotate and inspect keys across regions
@@ -107,9 +113,10 @@ pub enum Command {
     /// Resets keys, principals, faults and the clock to what the seed file and the options of
     /// `meridian up` specify. A cluster with a data directory needs `up --allow-reset`.
     Reset(reset::ResetArgs),
-    /// Save the state of a cluster to a file
+    /// Save the state of a cluster to a file, or restore a node from one
     ///
-    /// `meridian up --from FILE` and `meridian test --from FILE` restore it.
+    /// `meridian up --from FILE` and `meridian test --from FILE` start from a snapshot. For a
+    /// multi-process cluster, `meridian snapshot restore` fills the data directory of each node.
     Snapshot(snapshot::SnapshotArgs),
     /// Run a short guided demo
     Demo(demo::DemoArgs),
@@ -145,6 +152,7 @@ impl Command {
             Self::Key(args) => args.client.output,
             Self::Chaos(args) => args.client.output,
             Self::Status(args) => args.client.output,
+            Self::Member(args) => args.client.output,
             Self::Clock(args) => args.client.output,
             Self::Reset(args) => args.client.output,
             Self::Snapshot(args) => args.client.output,

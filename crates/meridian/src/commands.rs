@@ -11,6 +11,7 @@ pub mod hunt;
 pub mod judge;
 pub mod key;
 pub mod logs;
+pub mod member;
 pub mod node;
 pub mod replay;
 pub mod reset;
@@ -49,6 +50,7 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Run(args) => run::run(args).await,
         Command::Env(args) => env::run(&args),
         Command::Node(args) => node::run(args).await,
+        Command::Member(args) => member::run(args).await,
         Command::Secrets(args) => secrets::run(&args),
         Command::Key(args) => key::run(args).await,
         Command::Chaos(args) => chaos::run(args).await,
@@ -74,7 +76,7 @@ fn first_activity(command: &Command) -> Option<&'static str> {
         Command::Node(_) => "starting the node",
         Command::Hunt(_) => "running the command without faults",
         Command::Reset(_) => "resetting the cluster",
-        Command::Snapshot(_) => "saving the snapshot",
+        Command::Snapshot(_) => "saving or restoring the snapshot",
         Command::Secrets(_) => "creating keys and certificates",
         Command::Judge(_) => "reading the history",
         Command::Simulate(_) => "simulating",
@@ -86,6 +88,7 @@ fn first_activity(command: &Command) -> Option<&'static str> {
         | Command::Key(_)
         | Command::Chaos(_)
         | Command::Status(_)
+        | Command::Member(_)
         | Command::Health(_)
         | Command::Clock(_)
         | Command::Demo(_) => "waiting for the cluster to respond",

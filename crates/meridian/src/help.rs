@@ -31,7 +31,10 @@ const GROUPS: &[Group] = &[
     ("Application testing commands", &["test", "hunt", "run"]),
     ("Scenario commands", &["demo", "replay", "scenario"]),
     ("Self-check commands", &["simulate", "verdict", "judge"]),
-    ("Deployment commands", &["node", "secrets", "health"]),
+    (
+        "Deployment commands",
+        &["node", "member", "secrets", "health"],
+    ),
     ("Other commands", &["env", "completions", "help"]),
 ];
 

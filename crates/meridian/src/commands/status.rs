@@ -20,7 +20,8 @@ const EXIT_REGION_DOWN: u8 = 3;
 pub const ABOUT: &str = "Show the state of each region
 
 Shows the leader, the reachable nodes, the number of injected faults and the clock of each region, \
-then the active faults and the profile. A region is down if it has no leader; a partitioned region \
+then the active faults and the profile. Only members of a region count as its nodes; a node that is \
+no member, or has the wrong root key, is listed with the remedy. A region is down if it has no leader; a partitioned region \
 that has one is up.
 
 To check in CI that a cluster is ready, use `meridian health`: it needs no credentials, and also \
@@ -45,6 +46,13 @@ pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     let faults = cluster.list_faults(ListFaultsRequest {}).await?.faults;
     let (profile, injected) = profiles::split(&faults);
     console.table(&table(&regions, &injected));
+    for region in &regions {
+        for node in region.nodes.iter().chain(&region.non_members) {
+            if let Some(problem) = &node.problem {
+                console.say(format!("{} {problem}", bad("problem:")));
+            }
+        }
+    }
     for fault in &injected {
         console.say(format!("fault {}: {}", fault.id, words(fault)));
     }

@@ -240,6 +240,16 @@ meridian judge history.jsonl --report report
 Run node 2 of eu-west-1
 meridian node --config node.toml --region eu-west-1 --node-id 2
 
+[meridian member]
+Show the nodes of every region, with their roles and versions
+meridian member list
+Add a node that you have started with an empty data directory and `--joins true`
+meridian member add us-east-1/4 --peer-address 10.0.0.4:4700
+Record the new address of a node that you have restarted there
+meridian member update us-east-1/2 --peer-address 10.0.0.7:4700
+Remove a node, which you can then stop
+meridian member remove us-east-1/1
+
 [meridian secrets]
 Create the secrets for two regions of three nodes
 meridian secrets create --dir secrets --regions us-east-1,eu-west-1

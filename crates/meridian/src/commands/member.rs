@@ -1,0 +1,201 @@
+//! `meridian member`: lists and changes the nodes of a running region.
+
+use std::fmt;
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use http::Method;
+use meridian_kms::RegionName;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::activity;
+use crate::cli::ClientArgs;
+use crate::client::Cluster;
+use crate::console::{Console, bad, counted, warn};
+use crate::table::Table;
+
+#[derive(Args)]
+pub struct MemberArgs {
+    #[command(flatten)]
+    pub client: ClientArgs,
+    #[command(subcommand)]
+    command: MemberCommand,
+}
+
+#[derive(Subcommand)]
+enum MemberCommand {
+    /// List the nodes, with their roles, addresses and versions
+    ///
+    /// A learner is being added and does not vote yet. A node with the role `none` runs, but is not
+    /// a member.
+    List {
+        /// List only this region
+        #[arg(long, value_name = "REGION")]
+        region: Option<RegionName>,
+    },
+    /// Add a node to a region
+    ///
+    /// Start the node first, with an empty data directory, the region's root key and `--joins
+    /// true`. The command returns when the node has copied the region's data and votes.
+    Add(NodeAtAddress),
+    /// Change the address of a member
+    ///
+    /// Restart the node at its new address first. The other nodes need no restart.
+    Update(NodeAtAddress),
+    /// Remove a node from a region
+    ///
+    /// The node may be down. If it runs, it refuses clients from then on, and you can stop it.
+    Remove {
+        /// The node, such as us-east-1/4
+        #[arg(value_name = "REGION/ID", value_parser = parse_node)]
+        node: Node,
+    },
+}
+
+#[derive(Args)]
+struct NodeAtAddress {
+    /// The node, such as us-east-1/4
+    #[arg(value_name = "REGION/ID", value_parser = parse_node)]
+    node: Node,
+    /// Address at which the other nodes reach it
+    #[arg(long, value_name = "HOST:PORT")]
+    peer_address: String,
+}
+
+#[derive(Clone)]
+struct Node {
+    region: RegionName,
+    id: u64,
+}
+
+impl fmt::Display for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.region, self.id)
+    }
+}
+
+fn parse_node(text: &str) -> Result<Node, &'static str> {
+    let node = text.split_once('/').and_then(|(region, id)| {
+        let id = id.parse().ok().filter(|id| *id > 0)?;
+        let region = region.parse().ok()?;
+        Some(Node { region, id })
+    });
+    node.ok_or("expected a region and a node ID from 1, such as us-east-1/4")
+}
+
+/// A row of `GET /members`.
+#[derive(Deserialize)]
+struct Listed {
+    region: String,
+    id: u64,
+    role: String,
+    peer_address: String,
+    address: Option<String>,
+    version: Option<String>,
+    reachable: bool,
+    ready: bool,
+    problem: Option<String>,
+}
+
+pub async fn run(args: MemberArgs) -> anyhow::Result<()> {
+    let console = Console::new(args.client.output);
+    let cluster = args.client.connect().await?;
+    let (answer, done, unchanged) = match &args.command {
+        MemberCommand::List { region } => return list(&cluster, region.as_ref(), console).await,
+        MemberCommand::Add(NodeAtAddress { node, peer_address }) => {
+            activity::set(format!("waiting for {node} to copy the region's data"));
+            let body = json!({"region": node.region, "id": node.id, "peer_address": peer_address});
+            (
+                call(&cluster, Method::POST, "/members", Some(body)).await?,
+                format!("added {node}"),
+                format!("{node} is already a member"),
+            )
+        }
+        MemberCommand::Update(NodeAtAddress { node, peer_address }) => {
+            let body = json!({"peer_address": peer_address});
+            let path = format!("/members/{node}");
+            (
+                call(&cluster, Method::PUT, &path, Some(body)).await?,
+                format!("moved {node} to {peer_address}"),
+                format!("{node} is already at {peer_address}"),
+            )
+        }
+        MemberCommand::Remove { node } => (
+            call(&cluster, Method::DELETE, &format!("/members/{node}"), None).await?,
+            format!("removed {node}; you can stop it and delete its data directory"),
+            format!("{node} is not a member, so nothing was removed"),
+        ),
+    };
+    let has_changed = answer["changed"] == true;
+    console.say(if has_changed { done } else { unchanged });
+    let members = answer["members"].as_array().into_iter().flatten();
+    let voters = members.filter(|it| it["learner"] == false).count();
+    let region = answer["region"].as_str().unwrap_or_default();
+    console.say(format!(
+        "{region} has {}, of which {} must be up",
+        counted(voters, "member"),
+        voters / 2 + 1
+    ));
+    if has_changed && voters % 2 == 0 && !console.is_json() {
+        warn(format!(
+            "{voters} members tolerate no more failures than {}: add or remove another one",
+            voters.saturating_sub(1)
+        ));
+    }
+    console.document(&answer);
+    Ok(())
+}
+
+async fn call(
+    cluster: &Cluster,
+    method: Method,
+    path: &str,
+    body: Option<Value>,
+) -> anyhow::Result<Value> {
+    let body = body.map(|it| it.to_string().into_bytes());
+    let answer = cluster.request(method, path, body.unwrap_or_default());
+    serde_json::from_slice(&answer.await?).context("parsing the response")
+}
+
+async fn list(
+    cluster: &Cluster,
+    region: Option<&RegionName>,
+    console: Console,
+) -> anyhow::Result<()> {
+    let path = match region {
+        Some(region) => format!("/members/{region}"),
+        None => "/members".to_owned(),
+    };
+    let answer = call(cluster, Method::GET, &path, None).await?;
+    let members = Vec::<Listed>::deserialize(&answer["members"]).context("parsing the response")?;
+    let mut table = Table::new([
+        "NODE",
+        "ROLE",
+        "STATE",
+        "PEER ADDRESS",
+        "CLIENT ADDRESS",
+        "VERSION",
+    ]);
+    for it in &members {
+        let state = match (it.ready, it.reachable || it.problem.is_some()) {
+            (true, _) => "ready",
+            (false, true) => "not ready",
+            (false, false) => "down",
+        };
+        table.row([
+            format!("{}/{}", it.region, it.id).as_str(),
+            &it.role,
+            state,
+            &it.peer_address,
+            it.address.as_deref().unwrap_or("-"),
+            it.version.as_deref().unwrap_or("-"),
+        ]);
+    }
+    console.table(&table);
+    for problem in members.iter().filter_map(|it| it.problem.as_ref()) {
+        console.say(format!("{} {problem}", bad("problem:")));
+    }
+    console.document(&answer);
+    Ok(())
+}

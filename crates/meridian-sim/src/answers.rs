@@ -53,7 +53,7 @@ impl World {
     pub(crate) fn client_hears(&mut self, call: u64) {
         let Some(Call {
             staleness, ended, ..
-        }) = self.calls.remove(&call)
+        }) = self.calls.remove(&call).map(|it| *it)
         else {
             return;
         };

@@ -31,7 +31,7 @@ impl Batch {
     pub fn add(&mut self, report: &Report) {
         self.runs += 1;
         self.virtual_ms += report.virtual_ms;
-        for (promise, times) in &report.verdict.checked {
+        for (promise, times) in report.verdict.checked.iter().chain(&report.coverage.checks) {
             *self.checked.entry(promise).or_default() += times;
         }
         if let Some(violation) = &report.verdict.violation {

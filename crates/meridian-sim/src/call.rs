@@ -46,7 +46,7 @@ impl World {
             effects: CallEffects::default(),
             ended: None,
         };
-        self.calls.insert(id, call);
+        self.calls.insert(id, Box::new(call));
         let ms = self.hop_ms();
         self.after(ms, Event::CallArrives(id));
         id

@@ -71,6 +71,8 @@ pub struct Clients {
     pub(crate) operations: usize,
     /// Whether the part without faults begins with the last operation.
     pub(crate) heal_at_last: bool,
+    /// Whether IAM requests accompany the operations.
+    pub(crate) use_iam: bool,
     /// Operations that are left out.
     pub(crate) skip: BTreeSet<usize>,
     pub(crate) pause_ms: i64,
@@ -101,6 +103,7 @@ impl Clients {
             begun: 0,
             operations,
             heal_at_last: true,
+            use_iam: true,
             skip,
             pause_ms: *dice.pick(&[20, 100, 400, 1000]),
             leaning: dice.index(4),
@@ -144,6 +147,9 @@ impl World {
         }
         let (planned, place) = self.draw(client, &mut dice);
         self.call(client, planned, place, 1);
+        if self.clients.use_iam {
+            self.draw_iam_burst(&mut dice);
+        }
     }
 
     pub(crate) fn call(

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 use meridian_chaos::{Fault, FaultKind};
+use meridian_judge::CheckCounts;
 use meridian_kms::Operation;
 
 const KINDS: usize = FaultKind::ALL.len();
@@ -61,6 +62,8 @@ pub struct Coverage {
     pub ends: BTreeMap<Operation, EndCounts>,
     /// Operations that began while a kind of fault was active anywhere.
     pub under: BTreeMap<Operation, PerKind>,
+    /// How often the simulator itself checked a guarantee, by its name.
+    pub checks: CheckCounts,
 }
 
 impl Coverage {
@@ -129,6 +132,9 @@ impl Coverage {
             ends.ok += more.ok;
             ends.failed += more.failed;
             ends.unknown += more.unknown;
+        }
+        for (guarantee, more) in &other.checks {
+            *self.checks.entry(guarantee).or_default() += more;
         }
         for (operation, more) in &other.under {
             sum(self.under.entry(*operation).or_default(), more);

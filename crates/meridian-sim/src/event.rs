@@ -6,6 +6,7 @@ use std::sync::Arc;
 use meridian_kms::{PreflightAnswer, PreflightQuestion, Request, Standing};
 
 use crate::at_node::WorldAnswer;
+use crate::iam_clients::IamCall;
 use crate::work::Ticket;
 
 /// One thing that happens at one time.
@@ -18,6 +19,8 @@ pub enum Event {
     CallArrives(u64),
     /// That node begins to work on it.
     CallAdmitted(u64),
+    /// An IAM request reaches the node that the client chose.
+    IamArrives(Box<IamCall>),
     /// A node goes on with its work.
     GoOn(u64),
     /// A node at work hears what it needed.

@@ -1,8 +1,12 @@
 //! A node plans a request, on its own view and with its own clock.
 
-use std::sync::Arc;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, LazyLock};
 
 use meridian_chaos::Staleness;
+use meridian_kms::iam::{IamError, QueryContext, QueryPlan, QueryRequest};
+use meridian_kms::identity::Known;
 use meridian_kms::wrapping_key_needed;
 use meridian_kms::{
     AccountId, Authority, Caller, Context, KmsError, Plan, PlanAnswers, PlanEffects,
@@ -92,6 +96,35 @@ impl World {
             grants: grants.as_deref(),
         };
         self.in_context(asked, request, |cx| view.plan(cx))
+    }
+
+    /// A node plans an IAM request on its newest state. There is no seed file.
+    pub(crate) fn plan_iam(
+        &mut self,
+        (region, node): (usize, usize),
+        request: &QueryRequest,
+    ) -> Result<QueryPlan, IamError> {
+        let group = &mut self.groups[region];
+        let view = group.at_clock(node, group.view(node), self.now_ms);
+        let known = Known {
+            accounts: view.accounts(),
+            directory: &Default::default(),
+            seeded: &BTreeMap::new(),
+            clusters: &BTreeSet::new(),
+        };
+        let mut others = self.names.clone();
+        others.remove(region);
+        view.plan_query(&mut QueryContext {
+            caller: &caller(None),
+            authority: Authority::Open,
+            known,
+            heard: known,
+            request,
+            now: group.clock(node, self.now_ms),
+            vault: &group.vault,
+            entropy: &mut group.entropy,
+            others: &others,
+        })
     }
 
     /// A node answers another region's question.
@@ -190,7 +223,15 @@ struct Surroundings<'a> {
 }
 
 /// Who calls: the client that all are, or the root of another account.
-pub(crate) fn caller(account: Option<AccountId>) -> Caller {
+pub(crate) fn caller(account: Option<AccountId>) -> Cow<'static, Caller> {
+    static CLIENT: LazyLock<Caller> = LazyLock::new(|| new_caller(None));
+    match account {
+        Some(_) => Cow::Owned(new_caller(account)),
+        None => Cow::Borrowed(&CLIENT),
+    }
+}
+
+fn new_caller(account: Option<AccountId>) -> Caller {
     let principal = match account {
         Some(account) => format!("arn:aws:iam::{account}:root"),
         None => format!("arn:aws:iam::{ACCOUNT}:user/client"),

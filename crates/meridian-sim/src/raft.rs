@@ -10,7 +10,7 @@ use meridian_serving::NotCommitted;
 use crate::at_node::WorldAnswer;
 use crate::event::{AppliedWaiter, Body, Event, Origin};
 use crate::group::{NODES, Proposal};
-use crate::work::PROPOSAL_MS;
+use crate::work::{NO_CALL, PROPOSAL_MS};
 use crate::world::{Chance, World};
 use meridian_judge::history::HistoryEvent;
 
@@ -148,7 +148,9 @@ impl World {
 
     fn judge_commit(&mut self, region: usize, origin: &Origin, outcome: &CommitResult) {
         let now_ms = self.now_ms;
-        if let Origin::Work(_, call) = origin {
+        if let Origin::Work(_, call) = origin
+            && *call != NO_CALL
+        {
             let effect = matches!(outcome, CommitResult::Answered(Ok(_)));
             self.judge.see(&HistoryEvent::Applied {
                 at_ms: now_ms,
@@ -230,13 +232,8 @@ impl World {
         }
         let it = &mut self.groups[region].nodes[node];
         it.past.remember(self.now_ms, it.applied);
-        let waiting = std::mem::take(&mut self.groups[region].nodes[node].waiting);
-        let (ready, rest): (Vec<_>, Vec<_>) = waiting
-            .into_iter()
-            .partition(|(wanted, _)| *wanted <= index);
-        self.groups[region].nodes[node].waiting = rest;
-        for (_, AppliedWaiter(ticket)) in ready {
-            self.groups[region].nodes[node].caught_up = true;
+        let ready = it.waiting.extract_if(.., |(wanted, _)| *wanted <= index);
+        for (_, AppliedWaiter(ticket)) in ready.collect::<Vec<_>>() {
             self.hears(ticket, WorldAnswer::Done(true));
         }
         if self.groups[region].nodes[node].leads {

@@ -14,6 +14,7 @@ use crate::event_log::EventLog;
 use crate::event_queue::EventQueue;
 use crate::feeds::Push;
 use crate::group::Group;
+use crate::iam_clients::IamClients;
 use crate::planted::Planted;
 use crate::stage::Stage;
 use crate::work::Work;
@@ -46,13 +47,16 @@ pub struct World {
     pub(crate) coverage: Coverage,
     /// Messages that wait their turn on a narrow link.
     pub(crate) queue: Queue,
-    pub(crate) calls: BTreeMap<u64, Call>,
+    pub(crate) calls: BTreeMap<u64, Box<Call>>,
     /// What nodes are at work on.
     pub(crate) works: BTreeMap<u64, Box<Work>>,
     pub(crate) pushes: BTreeMap<u64, Push>,
     pub(crate) held_back: Vec<Message>,
     pub(crate) clients: Clients,
+    pub(crate) iam: IamClients,
     pub(crate) judge: Judge,
+    /// The guarantees that a scenario wants checked. Empty for all.
+    pub(crate) invariants: Vec<String>,
     pub(crate) planted: Option<Planted>,
     /// How long a rotation on demand takes without any fault.
     pub(crate) rotation_takes_ms: u64,
@@ -126,6 +130,8 @@ impl World {
             pushes: BTreeMap::new(),
             held_back: Vec::new(),
             clients,
+            iam: IamClients::default(),
+            invariants: Vec::new(),
             planted: None,
             rotation_takes_ms: ROTATION_TAKES_MS,
             stage: Stage::default(),
@@ -155,6 +161,7 @@ impl World {
             Event::ClientTimeout(call) => self.client_gives_up(call),
             Event::CallArrives(call) => self.call_arrives(call),
             Event::CallAdmitted(call) => self.call_admitted(call),
+            Event::IamArrives(call) => self.iam_arrives(*call),
             Event::GoOn(work) => self.go_on(work),
             Event::Heard(ticket, heard) => self.hears(ticket, *heard),
             Event::LookForLeader(ticket) => self.look_for_leader(ticket),
@@ -192,7 +199,23 @@ impl World {
             Event::FaultEnds(index) => self.fault_ends(index),
             Event::Pause => {}
             Event::Heal => self.heal(),
-            Event::Finish => self.finish(),
+            Event::Finish => {
+                self.finish();
+                if self.finished {
+                    self.check_iam_has_converged();
+                }
+            }
+        }
+    }
+
+    /// Counts a check of a guarantee that the judge cannot check, and reports its violation.
+    pub(crate) fn checked(&mut self, guarantee: &'static str, violation: Option<String>) {
+        if !self.invariants.is_empty() && !self.invariants.iter().any(|it| it == guarantee) {
+            return;
+        }
+        *self.coverage.checks.entry(guarantee).or_default() += 1;
+        if let Some(what) = violation {
+            self.judge.object(guarantee, what);
         }
     }
 

@@ -5,8 +5,9 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
-use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::text;
 
 /// First byte of the compact form of a UUID.
 const UUID: u8 = 1;
@@ -91,8 +92,13 @@ impl KeyId {
     /// # Errors
     /// Those of `out`.
     pub fn write(&self, out: &mut impl fmt::Write) -> fmt::Result {
+        out.write_str(std::str::from_utf8(&self.ascii()).expect("hex digits are ASCII"))
+    }
+
+    /// The bytes of the text.
+    pub(crate) fn ascii(&self) -> [u8; 36] {
         let mut digits = [0; 32];
-        hex::encode_to_slice(self.bytes, &mut digits).expect("32 digits hold 16 bytes");
+        text::encode_hex(&self.bytes, &mut digits);
         let mut text = [b'-'; 36];
         if self.multi_region {
             text[..4].copy_from_slice(PREFIX.as_bytes());
@@ -103,7 +109,7 @@ impl KeyId {
                 text[group].copy_from_slice(&digits[at..at + length]);
             }
         }
-        out.write_str(std::str::from_utf8(&text).expect("hex digits are ASCII"))
+        text
     }
 }
 
@@ -128,13 +134,7 @@ impl FromStr for KeyId {
                 false
             }
         };
-        // Without a branch for each digit, so that the compiler takes many at a time.
-        let is_hex = |digit: &u8| matches!(digit, b'0'..=b'9' | b'a'..=b'f');
-        if !digits.iter().fold(true, |all, digit| all & is_hex(digit)) {
-            return Err(ParseKeyIdError);
-        }
-        let values = digits.map(|digit| (digit & 0xf) + 9 * (digit >> 6));
-        let bytes = std::array::from_fn(|at| values[2 * at] << 4 | values[2 * at + 1]);
+        let bytes = text::decode_hex(&digits).ok_or(ParseKeyIdError)?;
         Ok(KeyId {
             multi_region,
             bytes,
@@ -156,8 +156,7 @@ impl Serialize for KeyId {
 
 impl<'de> Deserialize<'de> for KeyId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = std::borrow::Cow::<'de, str>::deserialize(deserializer)?;
-        text.parse().map_err(D::Error::custom)
+        text::deserialize(deserializer, str::parse)
     }
 }
 

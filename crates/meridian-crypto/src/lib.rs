@@ -43,6 +43,7 @@ mod sealed;
 mod sealed_secret;
 mod secret;
 mod signing;
+mod text;
 mod vault;
 mod wrapping;
 

@@ -3,8 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::text;
 
 /// Names one piece of material of one key; its bytes cannot be computed from it.
 ///
@@ -36,19 +37,15 @@ impl FromStr for MaterialId {
     type Err = ParseMaterialIdError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
-            return Err(ParseMaterialIdError);
-        }
-        let mut bytes = [0; 32];
-        hex::decode_to_slice(text, &mut bytes).map_err(|_| ParseMaterialIdError)?;
-        Ok(Self(bytes))
+        let bytes = text::decode_hex(text.as_bytes());
+        bytes.map(Self).ok_or(ParseMaterialIdError)
     }
 }
 
 impl fmt::Display for MaterialId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut digits = [0; 64];
-        hex::encode_to_slice(self.0, &mut digits).expect("64 digits hold 32 bytes");
+        text::encode_hex(&self.0, &mut digits);
         f.pad(str::from_utf8(&digits).expect("hex digits are ASCII"))
     }
 }
@@ -67,8 +64,7 @@ impl Serialize for MaterialId {
 
 impl<'de> Deserialize<'de> for MaterialId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        text.parse().map_err(D::Error::custom)
+        text::deserialize(deserializer, str::parse)
     }
 }
 

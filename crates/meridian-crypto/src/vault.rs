@@ -108,8 +108,7 @@ impl Vault {
     }
 
     fn id_of(&self, key_id: &KeyId, identity: &[u8]) -> MaterialId {
-        let key_id = key_id.to_string();
-        let parts: [&[u8]; 3] = [b"kmid-v1", key_id.as_bytes(), identity];
+        let parts: [&[u8]; 3] = [b"kmid-v1", &key_id.ascii(), identity];
         MaterialId::from_bytes(self.cluster.digest(&parts))
     }
 
@@ -306,8 +305,7 @@ impl Vault {
 }
 
 fn seeded_id_of(key_id: &KeyId, identity: &[u8]) -> MaterialId {
-    let key_id = key_id.to_string();
-    let parts = [key_id.as_bytes(), identity];
+    let parts = [&key_id.ascii(), identity];
     // The HMAC key is public on purpose.
     let id = KeyedHash::new(&[0; 32]).derive("meridian seeded material id v1", &parts);
     MaterialId::from_bytes(*id)
@@ -349,8 +347,7 @@ fn unseal(
 
 /// What sealed bytes are bound to besides the key that sealed them.
 fn binding(head: &[u8], key_id: &KeyId, id: &MaterialId) -> Vec<u8> {
-    let key_id = key_id.to_string();
-    let key_id = key_id.as_bytes();
+    let key_id = &key_id.ascii();
     [
         head,
         length_prefix(key_id).as_slice(),

@@ -1,14 +1,12 @@
 //! What a region has agreed on about one key, without secrets: the part that promises need.
 
-use std::collections::BTreeMap;
-
 use meridian_crypto::{KeySpec, MaterialId};
 use meridian_kms::Key;
 use meridian_kms::MaterialState;
 use meridian_kms::Origin;
 use meridian_kms::Role;
 use meridian_kms::Version;
-use meridian_kms::{KeyRef, KeyState, KeyUsage, Region, RegionName, Timestamp};
+use meridian_kms::{KeyRef, KeyState, KeyUsage, Region, RegionName, Timestamp, VecMap};
 use serde::{Deserialize, Serialize};
 
 /// One key as one region has it at one time.
@@ -39,17 +37,17 @@ pub struct KeySnapshot {
     /// Imported material?
     pub external: bool,
     /// The replicas by the version at which they joined.
-    pub replicas: BTreeMap<RegionName, Version>,
+    pub replicas: VecMap<RegionName, Version>,
     /// All materials, oldest first.
     pub materials: Vec<MaterialSnapshot>,
     /// The material that a rotation under way leads to, if it has one, and its members.
-    pub rotation: Option<(Option<MaterialId>, BTreeMap<RegionName, Version>)>,
+    pub rotation: Option<(Option<MaterialId>, VecMap<RegionName, Version>)>,
     /// Where the primary role is going.
     pub handing_over_to: Option<RegionName>,
     /// Rotations on demand that were accepted.
     pub on_demand_rotations: u32,
     /// At the author: the materials that each replica has reported to hold.
-    pub reported: BTreeMap<RegionName, Vec<MaterialId>>,
+    pub reported: VecMap<RegionName, Vec<MaterialId>>,
 }
 
 /// One material of a key as one region has it.

@@ -1,15 +1,13 @@
 //! The durable form of a history: golden bytes that today's code reads and
 //! writes.
 
-use std::collections::BTreeMap;
-
 use meridian_crypto::MaterialId;
 use meridian_judge::history::{FaultSite, HistoryEvent, Invoked, Manner, Returned};
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
 use meridian_judge::{History, HistoryError};
 use meridian_kms::MaterialState;
 use meridian_kms::Version;
-use meridian_kms::{KeyRef, KeyState, Operation, RegionName};
+use meridian_kms::{KeyRef, KeyState, Operation, RegionName, VecMap};
 
 const GOLDEN: &str = include_str!("golden/history_v1.jsonl");
 
@@ -46,7 +44,7 @@ fn key_snapshot() -> KeySnapshot {
         usage: Default::default(),
         days_until_deletion: None,
         external: true,
-        replicas: BTreeMap::from([(eu.clone(), version)]),
+        replicas: VecMap::from_iter([(eu.clone(), version)]),
         materials: vec![MaterialSnapshot {
             id,
             state: MaterialState::Current,
@@ -55,10 +53,10 @@ fn key_snapshot() -> KeySnapshot {
             expires: None,
             rotated: false,
         }],
-        rotation: Some((Some(id), BTreeMap::from([(eu.clone(), version)]))),
+        rotation: Some((Some(id), VecMap::from_iter([(eu.clone(), version)]))),
         handing_over_to: Some(eu.clone()),
         on_demand_rotations: 1,
-        reported: BTreeMap::from([(eu, vec![id])]),
+        reported: VecMap::from_iter([(eu, vec![id])]),
     }
 }
 

@@ -2,6 +2,7 @@
 //! that cannot be wrong.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -48,8 +49,23 @@ impl<T: FromStr<Err: fmt::Display>> serde::de::Visitor<'_> for AsText<T> {
 serde_as_text!(RegionName, AccountId, KeyRef, AliasName, AliasRef);
 
 /// An AWS Region, such as `eu-west-1`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, Eq, PartialOrd, Ord)]
 pub struct RegionName(Arc<str>);
+
+impl PartialEq for RegionName {
+    /// Equal names are mostly clones, and others mostly differ in their first letter.
+    #[inline]
+    fn eq(&self, other: &RegionName) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+            || self.0.as_bytes().first() == other.0.as_bytes().first() && self.0 == other.0
+    }
+}
+
+impl Hash for RegionName {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.hash(state);
+    }
+}
 
 impl RegionName {
     /// The name as text.
@@ -231,7 +247,9 @@ impl FromStr for KeyRef {
 
 impl fmt::Display for KeyRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.account, self.id)
+        self.account.write(f)?;
+        f.write_str("/")?;
+        self.id.write(f)
     }
 }
 

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 /// The version that everything is written in.
 pub const FORMAT: u8 = 1;
 
+/// Most entries, facts and records fit into so many bytes, and are written without growing.
+const USUAL_BYTES_MAX: usize = 1000;
+
 /// Why bytes cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
@@ -32,9 +35,11 @@ impl FormatError {
 }
 
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = vec![FORMAT];
+    let mut bytes = Vec::with_capacity(USUAL_BYTES_MAX);
+    bytes.push(FORMAT);
     serde_json::to_writer(&mut bytes, value).expect("everything in it is representable");
-    bytes
+    // The log keeps its entries in memory, with whatever room they have left.
+    bytes.as_slice().into()
 }
 
 /// Reads what [`encode`] wrote; `what` names it in an error.

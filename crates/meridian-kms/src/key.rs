@@ -8,7 +8,8 @@ mod key_policy;
 pub mod metadata;
 pub mod tag;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use meridian_crypto::{MaterialId, Sealed};
 use serde::{Deserialize, Serialize};
@@ -21,6 +22,7 @@ use crate::key_set::{
 use crate::key_store::Custody;
 use crate::planted::{Bug, is_planted};
 use crate::time::{DAY_MS, Timestamp};
+use crate::vec_map::{VecMap, VecSet};
 
 pub use alias::{ALIASES_PER_KEY_MAX, Alias};
 pub use grant::{Constraints, GRANTS_PER_KEY_MAX, Grant, GrantId, Party};
@@ -45,9 +47,9 @@ pub enum Role {
     /// Authors the shared properties; also a single-Region key.
     Primary {
         /// The newest report of each replica.
-        reports: BTreeMap<RegionName, ReplicaReport>,
+        reports: VecMap<RegionName, ReplicaReport>,
         /// What replicas that have not reported yet start with.
-        joining: BTreeMap<RegionName, ReplicaAttributes>,
+        joining: VecMap<RegionName, ReplicaAttributes>,
         /// The old primary, until it has confirmed that it is a replica.
         taking_over_from: Option<RegionName>,
     },
@@ -58,7 +60,7 @@ pub enum Role {
     },
 }
 
-/// One KMS key.
+/// One KMS key. Every node keeps all keys in memory, so the large parts that few keys have are boxed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Key {
     /// Account and key ID.
@@ -74,16 +76,15 @@ pub struct Key {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub managed_for: Option<String>,
     /// Tags in this region.
-    pub tags: BTreeMap<String, String>,
+    pub tags: VecMap<String, String>,
     /// The last word of EnableKey and DisableKey.
     pub enabled: bool,
     /// The scheduled deletion, if any.
     pub deletion: Option<Deletion>,
-    /// The bytes that are here, or were until they expired. Boxed, because a map
-    /// has room for eleven and most keys have one.
-    pub held: BTreeMap<MaterialId, Box<Held>>,
+    /// The bytes that are here, or were until they expired.
+    pub held: VecMap<MaterialId, Held>,
     /// Aliases in this region that point here.
-    pub aliases: BTreeSet<AliasName>,
+    pub aliases: VecSet<AliasName>,
     /// Who else may use the key in this region.
     #[serde(default, skip_serializing_if = "imbl::OrdMap::is_empty")]
     pub grants: imbl::OrdMap<GrantId, Grant>,
@@ -95,10 +96,10 @@ pub struct Key {
     /// This region's part.
     pub role: Role,
     /// The last report made here, so that the next one has a greater sequence.
-    pub report: Option<ReplicaReport>,
+    pub report: Option<Box<ReplicaReport>>,
     /// The custom key store that holds the bytes, if one does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub custody: Option<Custody>,
+    pub custody: Option<Box<Custody>>,
     /// When a replica that takes its time leaves Creating.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub creating_until: Option<Timestamp>,
@@ -108,8 +109,8 @@ impl Role {
     /// That of a primary who has heard of nobody.
     pub(crate) fn primary() -> Role {
         Role::Primary {
-            reports: BTreeMap::new(),
-            joining: BTreeMap::new(),
+            reports: VecMap::new(),
+            joining: VecMap::new(),
             taking_over_from: None,
         }
     }
@@ -129,11 +130,11 @@ impl Key {
             description: String::new(),
             policy: KeyPolicy::default(),
             managed_for: None,
-            tags: BTreeMap::new(),
+            tags: VecMap::new(),
             enabled: true,
             deletion: None,
-            held: BTreeMap::new(),
-            aliases: BTreeSet::new(),
+            held: VecMap::new(),
+            aliases: VecSet::new(),
             grants: imbl::OrdMap::new(),
             consumers: BTreeSet::new(),
             shared,
@@ -168,8 +169,8 @@ impl Key {
     }
 
     /// The replicas' reports, at the primary.
-    pub fn reports(&self) -> &BTreeMap<RegionName, ReplicaReport> {
-        static NONE: BTreeMap<RegionName, ReplicaReport> = BTreeMap::new();
+    pub fn reports(&self) -> &VecMap<RegionName, ReplicaReport> {
+        static NONE: LazyLock<VecMap<RegionName, ReplicaReport>> = LazyLock::new(VecMap::new);
         match &self.role {
             Role::Primary { reports, .. } => reports,
             Role::Replica { .. } => &NONE,
@@ -252,7 +253,7 @@ impl Key {
     }
 
     /// The materials whose bytes are here.
-    pub fn held_ids(&self) -> BTreeSet<MaterialId> {
+    pub fn held_ids(&self) -> VecSet<MaterialId> {
         let usable = self.held.iter().filter(|(_, held)| held.sealed.is_some());
         usable.map(|(id, _)| *id).collect()
     }
@@ -331,5 +332,23 @@ impl Key {
             && self.shared.origin == Origin::AwsKms
             && self.state(here) == KeyState::Enabled;
         ready.then_some(automatic.next)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::TestRegion;
+    use crate::key_set::RegisteredMaterial;
+
+    #[test]
+    fn a_new_key_and_its_material_take_less_than_700_bytes() {
+        let mut us = TestRegion::new("us-east-1");
+        let key = us.create();
+        let key = us.region.key(&us.reference(&key)).unwrap();
+        let registered = key.shared.materials.capacity() * size_of::<RegisteredMaterial>();
+        let held = key.held.len() * size_of::<(MaterialId, Held)>();
+        let bytes = size_of::<Key>() + registered + held;
+        assert!(bytes < 700, "{bytes}: box what few keys have");
     }
 }

@@ -13,13 +13,12 @@ mod report;
 mod reunion;
 mod version;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use meridian_crypto::{KeySpec, MaterialId};
 use serde::{Deserialize, Serialize};
 
 use crate::arn::RegionName;
 use crate::time::Timestamp;
+use crate::vec_map::{VecMap, VecSet};
 
 pub use key_state::KeyState;
 pub use key_usage::{KeyUsage, SYMMETRIC_DEFAULT};
@@ -96,7 +95,7 @@ pub struct RotationInProgress {
     pub accepted: Version,
     /// The replicas at acceptance, by membership: who joins later does not
     /// count, who is deleted counts no more.
-    pub members: BTreeMap<RegionName, Version>,
+    pub members: VecMap<RegionName, Version>,
 }
 
 /// The primary role on its way to another region.
@@ -106,9 +105,9 @@ pub struct HandOver {
     pub to: RegionName,
     /// What the old primary knows of every member, itself included, so that
     /// the new one does not start blind.
-    pub reports: BTreeMap<RegionName, ReplicaReport>,
+    pub reports: VecMap<RegionName, ReplicaReport>,
     /// Attributes of replicas that have not reported yet.
-    pub joining: BTreeMap<RegionName, ReplicaAttributes>,
+    pub joining: VecMap<RegionName, ReplicaAttributes>,
 }
 
 /// Everything that the members of a set share. One author per epoch (R4).
@@ -126,7 +125,7 @@ pub struct SharedProperties {
     pub primary: RegionName,
     /// The replicas, each with the version at which it joined; a region that
     /// is deleted and replicated again joins anew.
-    pub replicas: BTreeMap<RegionName, Version>,
+    pub replicas: VecMap<RegionName, Version>,
     /// Automatic rotation, if on.
     pub automatic: Option<AutomaticRotation>,
     /// All materials, oldest first, a pending one last.
@@ -134,9 +133,9 @@ pub struct SharedProperties {
     /// How many rotations on demand were accepted.
     pub on_demand_rotations: u32,
     /// The rotation under way, if any.
-    pub rotation: Option<RotationInProgress>,
+    pub rotation: Option<Box<RotationInProgress>>,
     /// The hand-over under way, if any.
-    pub hand_over: Option<HandOver>,
+    pub hand_over: Option<Box<HandOver>>,
 }
 
 impl SharedProperties {
@@ -153,7 +152,7 @@ impl SharedProperties {
             usage: KeyUsage::EncryptDecrypt,
             origin,
             primary,
-            replicas: BTreeMap::new(),
+            replicas: VecMap::new(),
             automatic: None,
             materials: Vec::new(),
             on_demand_rotations: 0,
@@ -223,6 +222,8 @@ impl SharedProperties {
             // Settling decides what it really is.
             Some(_) => MaterialState::PendingRotation,
         };
+        // `push` would make room for four, and most keys never have a second one.
+        self.materials.reserve_exact(1);
         self.materials.push(RegisteredMaterial {
             id,
             description,
@@ -252,14 +253,14 @@ impl SharedProperties {
         let pending = self
             .pending()
             .expect("a rotation is accepted only with a pending material");
-        self.rotation = Some(RotationInProgress {
+        self.rotation = Some(Box::new(RotationInProgress {
             material: Some(pending.id),
             started: now,
             ends,
             kind,
             accepted: self.next_version(),
             members: self.replicas.clone(),
-        });
+        }));
     }
 
     /// Ends the rotation: makes its material current and the old one
@@ -287,7 +288,7 @@ impl SharedProperties {
     /// Which regions a rotation under way still waits for.
     pub fn unprepared<'a>(
         &'a self,
-        reports: &'a BTreeMap<RegionName, ReplicaReport>,
+        reports: &'a VecMap<RegionName, ReplicaReport>,
     ) -> impl Iterator<Item = &'a RegionName> {
         self.rotation.iter().flat_map(move |rotation| {
             rotation.members.iter().filter_map(move |(region, joined)| {
@@ -306,7 +307,7 @@ impl SharedProperties {
     pub fn lacking<'a>(
         &'a self,
         id: &'a MaterialId,
-        reports: &'a BTreeMap<RegionName, ReplicaReport>,
+        reports: &'a VecMap<RegionName, ReplicaReport>,
     ) -> impl Iterator<Item = &'a RegionName> {
         let registered = self.material(id).map(|material| material.registered);
         self.replicas.iter().filter_map(move |(region, joined)| {
@@ -326,8 +327,8 @@ impl SharedProperties {
     /// `held_here` are the materials whose bytes the author's own region has.
     pub fn settle(
         &mut self,
-        reports: &BTreeMap<RegionName, ReplicaReport>,
-        held_here: &BTreeSet<MaterialId>,
+        reports: &VecMap<RegionName, ReplicaReport>,
+        held_here: &VecSet<MaterialId>,
     ) {
         // What a region loses of a material that is being rotated to changes nothing.
         let accepted = self

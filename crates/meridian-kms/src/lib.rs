@@ -40,6 +40,7 @@ mod region;
 mod replication;
 mod request;
 mod time;
+mod vec_map;
 
 pub use access::administration::may_administer;
 pub use arn::{AccountId, AliasRef, KeyId, KeyRef, KmsArn, Partition, RegionName};
@@ -70,3 +71,4 @@ pub use request::{
     Request, Response, Wrapping,
 };
 pub use time::Timestamp;
+pub use vec_map::{VecMap, VecSet};

@@ -108,7 +108,7 @@ impl Region {
             if let Fact::Shared(shared) = &mut fact {
                 let is_member = shared.shared.replicas.contains_key(self.name());
                 brings_replica |= is_member && self.key(&shared.key).is_none();
-                for (id, sealed) in &mut shared.sealed {
+                for (id, sealed) in shared.sealed.iter_mut() {
                     *sealed = vault
                         .accept_from_region(from.as_str(), &shared.key.id, id, sealed, entropy)
                         .map_err(|error| FactError::Material(error.to_string()))?;

@@ -22,6 +22,7 @@ mod older_view;
 mod peer;
 mod records;
 pub mod rotation_end;
+mod shared_policies;
 
 use std::sync::Arc;
 
@@ -32,6 +33,7 @@ use crate::key_set::{Gone, ReplicaReport, ReportedState};
 use crate::key_store::stores::KeyStores;
 use crate::key_store::{CustomKeyStore, StoreRef};
 use crate::time::Timestamp;
+use crate::vec_map::VecMap;
 
 use history::History;
 
@@ -50,11 +52,11 @@ pub struct Region {
     /// How far an operator has moved this region's time forward.
     clock_offset_ms: i64,
     history: History,
-    peers: imbl::OrdMap<RegionName, Peer>,
+    peers: Arc<VecMap<RegionName, Peer>>,
     keys: imbl::OrdMap<KeyRef, Arc<Key>>,
     aliases: imbl::OrdMap<AliasRef, Alias>,
     gone: imbl::OrdMap<KeyRef, Gone>,
-    feeds: imbl::OrdMap<RegionName, Feed>,
+    feeds: Arc<VecMap<RegionName, Feed>>,
     uses: imbl::OrdMap<KeyRef, Use>,
     key_stores: KeyStores,
     accounts: imbl::OrdMap<AccountId, Arc<Account>>,
@@ -121,14 +123,13 @@ impl Region {
 
     /// No peer is told anything until it has answered a greeting.
     fn greet_all(&mut self) {
-        for (name, mut peer) in self.peers.clone() {
+        for peer in Arc::make_mut(&mut self.peers).values_mut() {
             peer.is_unanswered = true;
-            self.peers.insert(name, peer);
         }
     }
 
     /// The regions that this one has heard from.
-    pub(crate) fn peers(&self) -> &imbl::OrdMap<RegionName, Peer> {
+    pub(crate) fn peers(&self) -> &VecMap<RegionName, Peer> {
         &self.peers
     }
 
@@ -145,7 +146,7 @@ impl Region {
 
     pub(crate) fn set_peer(&mut self, name: &RegionName, peer: Peer) {
         if self.peers.get(name) != Some(&peer) {
-            self.peers.insert(name.clone(), peer);
+            Arc::make_mut(&mut self.peers).insert(name.clone(), peer);
         }
     }
 
@@ -224,12 +225,12 @@ impl Region {
     }
 
     /// What peers have not acknowledged, by peer.
-    pub fn feeds(&self) -> &imbl::OrdMap<RegionName, Feed> {
+    pub fn feeds(&self) -> &VecMap<RegionName, Feed> {
         &self.feeds
     }
 
     pub(crate) fn acknowledge(&mut self, peer: &RegionName, positions: &[u64]) {
-        if let Some(feed) = self.feeds.get_mut(peer) {
+        if let Some(feed) = Arc::make_mut(&mut self.feeds).get_mut(peer) {
             feed.acknowledge(positions);
         }
     }
@@ -246,6 +247,9 @@ impl Region {
     /// deadlines.
     pub(crate) fn put(&mut self, mut key: Key) {
         let before = self.keys.get(&key.key).cloned();
+        if before.as_ref().is_none_or(|it| it.policy != key.policy) {
+            self.share_policy(&mut key);
+        }
         match &key.role {
             Role::Primary { reports, .. } => {
                 key.shared.settle(reports, &key.held_ids());
@@ -268,8 +272,8 @@ impl Region {
             }
             Role::Replica { joined } => {
                 let report = key.report_now(&self.name, *joined);
-                if key.report.as_ref() != Some(&report) {
-                    key.report = Some(self.next_report(report));
+                if key.report.as_deref() != Some(&report) {
+                    key.report = Some(Box::new(self.next_report(report)));
                     self.mark(&key.shared.primary, key.key, FactKind::Report);
                 }
             }
@@ -325,15 +329,16 @@ impl Region {
 
     /// A fact about a key is due to a peer.
     pub(crate) fn mark(&mut self, peer: &RegionName, key: KeyRef, kind: FactKind) {
-        let mut feed = self.feeds.get(peer).cloned().unwrap_or_default();
-        feed.mark(key, kind, self.now);
-        self.feeds.insert(peer.clone(), feed);
+        let now = self.now;
+        self.feed_mut(peer).mark(key, kind, now);
     }
+
     /// A position of a peer's feed that no fact will have.
     pub(crate) fn reserve_position(&mut self, peer: &RegionName) -> u64 {
-        let mut feed = self.feeds.get(peer).cloned().unwrap_or_default();
-        let position = feed.reserve();
-        self.feeds.insert(peer.clone(), feed);
-        position
+        self.feed_mut(peer).reserve()
+    }
+
+    fn feed_mut(&mut self, peer: &RegionName) -> &mut Feed {
+        Arc::make_mut(&mut self.feeds).get_or_insert_with(peer.clone(), Feed::default)
     }
 }

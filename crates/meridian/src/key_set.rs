@@ -6,7 +6,7 @@ use std::sync::Arc;
 use meridian_chaos::Fault;
 use meridian_crypto::KeySpec;
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
-use meridian_kms::{KeyState, KeyUsage, KmsArn, MaterialState, Timestamp, Version};
+use meridian_kms::{KeyState, KeyUsage, KmsArn, MaterialState, Timestamp, VecMap, Version};
 use meridian_proto::v1::{KeySetMaterial, KeySetRotation, KeySetState};
 use meridian_report::key::{self, KeyByRegion, KeyStatus};
 
@@ -166,7 +166,7 @@ fn snapshot(state: &KeySetState) -> Option<KeySnapshot> {
             rotated: it.rotation_date.is_some(),
         })
     };
-    let (mut replicas, mut reported) = (BTreeMap::new(), BTreeMap::new());
+    let (mut replicas, mut reported) = (VecMap::new(), VecMap::new());
     for member in state.members.iter().filter(|it| !it.is_primary) {
         let held = member.held_key_material_ids.iter();
         let held = held.filter_map(|it| it.parse().ok()).collect();

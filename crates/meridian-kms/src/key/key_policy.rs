@@ -5,18 +5,21 @@ use std::sync::{Arc, OnceLock};
 
 use meridian_iam::PolicyDocument;
 
-/// The policy of one key; absent for the default one. Clones share what was
-/// read.
+/// The policy of a key. Clones share the text and what was read.
 #[derive(Clone, Default)]
-pub struct KeyPolicy {
+pub struct KeyPolicy(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    /// Absent for the default policy.
     text: Option<String>,
-    read: Arc<OnceLock<Option<PolicyDocument>>>,
+    read: OnceLock<Option<PolicyDocument>>,
 }
 
 impl KeyPolicy {
     /// The text that was put, if one was.
     pub fn text(&self) -> Option<&str> {
-        self.text.as_deref()
+        self.0.text.as_deref()
     }
 
     /// What it says, together with a second policy that the key may have; nothing for a text that
@@ -27,34 +30,39 @@ impl KeyPolicy {
         second: impl FnOnce() -> Option<String>,
     ) -> Option<&PolicyDocument> {
         let read = || {
-            let own = self.text.clone().unwrap_or_else(default);
+            let own = self.0.text.clone().unwrap_or_else(default);
             let own = PolicyDocument::parse(&own).ok()?;
             match second() {
                 Some(second) => Some(own.and(PolicyDocument::parse(&second).ok()?)),
                 None => Some(own),
             }
         };
-        self.read.get_or_init(read).as_ref()
+        self.0.read.get_or_init(read).as_ref()
     }
 
     /// The same text, to be read again with another second policy.
     pub fn unread(&self) -> KeyPolicy {
-        self.text.clone().into()
+        self.0.text.clone().into()
+    }
+
+    /// Whether one is a clone of the other.
+    pub(crate) fn is_shared_with(&self, other: &KeyPolicy) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
 impl From<Option<String>> for KeyPolicy {
     fn from(text: Option<String>) -> KeyPolicy {
-        KeyPolicy {
+        KeyPolicy(Arc::new(Shared {
             text,
-            read: Arc::default(),
-        }
+            read: OnceLock::new(),
+        }))
     }
 }
 
 impl PartialEq for KeyPolicy {
     fn eq(&self, other: &KeyPolicy) -> bool {
-        self.text == other.text
+        self.is_shared_with(other) || self.text() == other.text()
     }
 }
 
@@ -62,6 +70,6 @@ impl Eq for KeyPolicy {}
 
 impl fmt::Debug for KeyPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.text.fmt(f)
+        self.text().fmt(f)
     }
 }

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use meridian_proto::v1::Tag;
 
 use crate::error::{ErrorCode, KmsError};
+use crate::vec_map::VecMap;
 
 /// Tags of one key (AWS resource quota).
 const TAGS_PER_KEY_MAX: usize = 50;
 
 /// Checks the tags of a request and puts them in order.
-pub(crate) fn collect(tags: &[Tag]) -> Result<BTreeMap<String, String>, KmsError> {
+pub(crate) fn collect(tags: &[Tag]) -> Result<VecMap<String, String>, KmsError> {
     let mut collected = BTreeMap::new();
     for tag in tags {
         let key = tag.tag_key.clone().unwrap_or_default();
@@ -23,6 +24,7 @@ pub(crate) fn collect(tags: &[Tag]) -> Result<BTreeMap<String, String>, KmsError
             return Err(refused("Duplicate tag keys"));
         }
     }
+    let collected = collected.into_iter().collect();
     check_count(&collected)?;
     Ok(collected)
 }
@@ -45,7 +47,7 @@ fn is_allowed(sign: char) -> bool {
 }
 
 /// May a key have all of these?
-pub(crate) fn check_count(tags: &BTreeMap<String, String>) -> Result<(), KmsError> {
+pub(crate) fn check_count(tags: &VecMap<String, String>) -> Result<(), KmsError> {
     match tags.len() > TAGS_PER_KEY_MAX {
         true => Err(refused("Too many tags")),
         false => Ok(()),

@@ -1,13 +1,12 @@
 //! What a replica tells the primary about itself, and what is told about it.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use meridian_crypto::MaterialId;
 use serde::{Deserialize, Serialize};
 
 use crate::arn::{KeyRef, RegionName};
 use crate::key_set::key_state::KeyState;
 use crate::key_set::version::Version;
+use crate::vec_map::{VecMap, VecSet};
 
 /// What the caller of ReplicateKey chose for the replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,7 +14,7 @@ pub struct ReplicaAttributes {
     pub description: String,
     /// Key policy; absent for the default one.
     pub policy: Option<String>,
-    pub tags: BTreeMap<String, String>,
+    pub tags: VecMap<String, String>,
 }
 
 /// What a replica tells the primary about itself.
@@ -31,7 +30,7 @@ pub struct ReplicaReport {
     /// The shared properties it has applied.
     pub applied: Version,
     /// The materials whose bytes it holds.
-    pub held: BTreeSet<MaterialId>,
+    pub held: VecSet<MaterialId>,
     /// Its key state.
     pub state: ReportedState,
 }

@@ -31,7 +31,7 @@ impl SharedProperties {
             }
         }
         for (region, joined) in older.replicas {
-            let known = newer.replicas.entry(region).or_insert(joined);
+            let known = newer.replicas.get_or_insert_with(region, || joined);
             *known = joined.max(*known);
         }
         newer.on_demand_rotations = newer.on_demand_rotations.max(older.on_demand_rotations);

@@ -2,8 +2,6 @@
 //! PendingImport, otherwise it is Enabled at once; `MultiRegion` makes it the
 //! primary of a set that has no replicas yet.
 
-use std::collections::BTreeMap;
-
 use meridian_crypto::{KeySpec, Material, MaterialId, Sealed, Vault};
 use meridian_proto::v1::{CreateKeyRequest, CreateKeyResponse};
 use serde::{Deserialize, Serialize};
@@ -17,6 +15,7 @@ use crate::planning::residence;
 use crate::planning::residence::Residence;
 use crate::region::Region;
 use crate::request::{Context, Halt, Planned};
+use crate::vec_map::VecMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
@@ -29,7 +28,7 @@ pub struct Change {
     multi_region: bool,
     description: String,
     policy: Option<String>,
-    tags: BTreeMap<String, String>,
+    tags: VecMap<String, String>,
     /// Absent for imported material.
     generated: Option<(MaterialId, Sealed)>,
     /// The public half of what was generated.
@@ -117,7 +116,8 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<CreateKeyResponse, 
     let shared = shared.of(change.spec, change.usage);
     let mut key = Key::new(change.key, region.now(), shared);
     if let Some(residence) = &change.residence {
-        key.custody = Some(residence::custody(region, change.key.account, residence)?);
+        let custody = residence::custody(region, change.key.account, residence)?;
+        key.custody = Some(Box::new(custody));
     }
     key.description = change.description.clone();
     key.policy = change.policy.clone().into();
@@ -128,7 +128,7 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<CreateKeyResponse, 
             sealed: Some(sealed.clone()),
             expires: None,
         };
-        key.held.insert(*id, held.into());
+        key.held.insert(*id, held);
     }
     let metadata = metadata::of(&key, &here);
     region.put(key);

@@ -154,7 +154,7 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<ImportKeyMaterialRe
         sealed: Some(change.sealed.clone()),
         expires: change.expires,
     };
-    key.held.insert(change.material, held.into());
+    key.held.insert(change.material, held);
     let permanent = key
         .shared
         .permanent()

@@ -1,7 +1,5 @@
 //! TagResource: adds tags to a key of this region, or gives them new values.
 
-use std::collections::BTreeMap;
-
 use meridian_proto::v1::{TagResourceRequest, TagResourceResponse};
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +8,14 @@ use crate::error::KmsError;
 use crate::key::{Key, tag};
 use crate::region::Region;
 use crate::request::{Context, Operation, Planned};
+use crate::vec_map::VecMap;
 
 const OPERATION: Operation = Operation::TagResource;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     key: KeyRef,
-    tags: BTreeMap<String, String>,
+    tags: VecMap<String, String>,
 }
 
 /// Finds the key and checks the tags.
@@ -38,9 +37,8 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<TagResourceResponse
     Ok(TagResourceResponse {})
 }
 
-fn with(key: &Key, tags: &BTreeMap<String, String>) -> Result<BTreeMap<String, String>, KmsError> {
-    let mut all = key.tags.clone();
-    all.extend(tags.iter().map(|(key, value)| (key.clone(), value.clone())));
+fn with(key: &Key, tags: &VecMap<String, String>) -> Result<VecMap<String, String>, KmsError> {
+    let all = key.tags.clone().into_iter().chain(tags.clone()).collect();
     tag::check_count(&all)?;
     Ok(all)
 }

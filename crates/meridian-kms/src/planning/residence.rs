@@ -77,7 +77,7 @@ fn check_external_key_is_free(
     };
     let taken = |custody: &Custody| custody.xks_key_id.as_ref() == Some(id);
     let mut others = region.keys_in(&store.store);
-    if others.any(|key| key.custody.as_ref().is_some_and(taken)) {
+    if others.any(|key| key.custody.as_deref().is_some_and(taken)) {
         return Err(KmsError::new(
             ErrorCode::XksKeyAlreadyInUseException,
             format!("The external key {id} is that of another KMS key in this key store."),

@@ -62,7 +62,7 @@ pub(crate) fn associate(key: &mut Key, id: MaterialId, sealed: Sealed) {
         sealed: Some(sealed),
         expires: None,
     };
-    key.held.insert(id, held.into());
+    key.held.insert(id, held);
 }
 
 /// Rotates, unless the date has been dealt with or taken back meanwhile.

@@ -8,6 +8,7 @@ use crate::arn::KeyRef;
 use crate::key::{Key, Role};
 use crate::key_set::{MaterialState, Origin, RegisteredMaterial, ReplicaReport, ReportedState};
 use crate::region::Region;
+use crate::vec_map::VecSet;
 
 impl Region {
     /// The set's state as this region knows it; `deleted` once the key is gone.
@@ -95,9 +96,7 @@ fn material(key: &Key, material: &RegisteredMaterial) -> v1::KeySetMaterial {
 /// The members as this region knows them: itself exactly, and at the primary
 /// the others by their last reports.
 fn members(region: &Region, key: &Key) -> Vec<v1::KeySetMember> {
-    let text = |ids: &std::collections::BTreeSet<MaterialId>| {
-        ids.iter().map(MaterialId::to_string).collect()
-    };
+    let text = |ids: &VecSet<MaterialId>| ids.iter().map(MaterialId::to_string).collect();
     let mut regions: Vec<_> = key.shared.replicas.keys().collect();
     regions.push(&key.shared.primary);
     regions.sort();

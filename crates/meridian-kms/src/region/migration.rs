@@ -24,6 +24,6 @@ impl Region {
     /// Forgets how many entries were applied, and how far each peer was heard.
     pub fn clear_history(&mut self) {
         self.history = History::default();
-        self.peers.clear();
+        self.peers = Arc::default();
     }
 }

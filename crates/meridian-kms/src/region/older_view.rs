@@ -60,7 +60,12 @@ fn set_back(key: &mut Key, old: &Key, part: OlderPart) {
             key.custody = old.custody.clone();
         }
         OlderPart::Tag => key.tags = old.tags.clone(),
-        OlderPart::Policy => key.policy = old.policy.clone(),
+        OlderPart::Policy => {
+            // They make the second policy. Other keys may share the parsed form of the old one, so
+            // it must not be parsed with newer consumers.
+            key.consumers = old.consumers.clone();
+            key.policy = old.policy.clone();
+        }
         OlderPart::SharedProperties => {
             key.shared = old.shared.clone();
             key.role = old.role.clone();

@@ -36,6 +36,7 @@ use crate::key_set::Gone;
 use crate::key_store::CustomKeyStore;
 use crate::region::feed::Feed;
 use crate::time::Timestamp;
+use crate::vec_map::VecMap;
 
 #[cfg(test)]
 mod tests;
@@ -94,13 +95,14 @@ impl Region {
         let empty = Region::new(name.clone());
         let old = earlier.unwrap_or(&empty);
         compare(&old.aliases, aliases, named(ALIAS), encode, each);
-        compare_feeds(&old.feeds, feeds, each);
+        compare_feeds(&comparable(&old.feeds), &comparable(feeds), each);
         compare(&old.gone, gone, named(GONE), encode, each);
         compare(&old.accounts, accounts, named(ACCOUNT), encode, each);
         compare(&old.keys, keys, named(KEY), key_and_policy, each);
         let (old_leaders, leaders) = (&old.history.leaders, &history.leaders);
         compare(old_leaders, leaders, leader_key, encode, each);
-        compare(&old.peers, peers, named(PEER), encode, each);
+        let (old_peers, peers) = (comparable(&old.peers), comparable(peers));
+        compare(&old_peers, &peers, named(PEER), encode, each);
         let (old_stores, stores) = (old.key_stores.by_id(), key_stores.by_id());
         compare(old_stores, stores, named(KEY_STORE), encode, each);
         compare(&old.uses, uses, named(USE), encode, each);
@@ -175,7 +177,13 @@ impl Region {
                 self.accounts.insert(parse(name)?, from_str(value)?);
             }
             KEY => {
-                let key = Arc::new(read_key_and_policy(value)?);
+                let mut key = read_key_and_policy(value)?;
+                self.share_policy(&mut key);
+                if key.shared.primary == self.name {
+                    // One allocation for all keys.
+                    key.shared.primary = self.name.clone();
+                }
+                let key = Arc::new(key);
                 self.index(&key);
                 if self.keys.insert(same(name, key.key)?, key).is_some() {
                     // The deadlines of the first would never end.
@@ -188,7 +196,7 @@ impl Region {
                 leaders.insert(u64::from_be_bytes(step), from_str(value)?);
             }
             PEER => {
-                self.peers.insert(parse(name)?, from_str(value)?);
+                Arc::make_mut(&mut self.peers).insert(parse(name)?, from_str(value)?);
             }
             KEY_STORE => {
                 let store: CustomKeyStore = from_str(value)?;
@@ -206,10 +214,10 @@ impl Region {
     fn restore_feed(&mut self, name: &[u8], value: &str) -> Result<(), Error> {
         let Some(slash) = name.iter().position(|byte| *byte == b'/') else {
             let feed = Feed::starting_at(from_str(value)?);
-            self.feeds.insert(parse(name)?, feed);
+            Arc::make_mut(&mut self.feeds).insert(parse(name)?, feed);
             return Ok(());
         };
-        let feed = self.feeds.get_mut(&parse::<RegionName>(&name[..slash])?);
+        let feed = Arc::make_mut(&mut self.feeds).get_mut(&parse::<RegionName>(&name[..slash])?);
         let position = name[slash + 1..].try_into().map(u64::from_be_bytes);
         let due = from_str(value)?;
         let restored = match (feed, position) {
@@ -221,6 +229,11 @@ impl Region {
             false => Err(Error::custom("it does not fit its feed")),
         }
     }
+}
+
+/// A map with one entry for each peer, in the form that [`compare`] takes.
+fn comparable<V: Clone>(map: &VecMap<RegionName, V>) -> OrdMap<RegionName, V> {
+    map.clone().into_iter().collect()
 }
 
 /// Hands over the records in which two maps differ.

@@ -1,12 +1,11 @@
 //! What a fact that is due is about, for whoever decides whether it leaves.
 
-use std::collections::BTreeSet;
-
 use meridian_crypto::MaterialId;
 
 use crate::arn::{KeyRef, RegionName};
 use crate::key::{Key, Role};
 use crate::region::{Due, FactKind, Region};
+use crate::vec_map::VecSet;
 
 /// A fact before it leaves its author.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,9 +18,9 @@ pub struct About {
     /// The peer prepares an accepted rotation when it commits this.
     pub prepares: bool,
     /// The materials that a replica says to hold.
-    pub held: BTreeSet<MaterialId>,
+    pub held: VecSet<MaterialId>,
     /// Those of them that wait for a rotation.
-    pub waiting: BTreeSet<MaterialId>,
+    pub waiting: VecSet<MaterialId>,
 }
 
 impl Region {
@@ -32,8 +31,8 @@ impl Region {
             creates: false,
             hands_over: false,
             prepares: false,
-            held: BTreeSet::new(),
-            waiting: BTreeSet::new(),
+            held: VecSet::new(),
+            waiting: VecSet::new(),
         };
         let Some(key) = self.key(&due.key) else {
             return about;
@@ -57,7 +56,7 @@ impl Region {
 }
 
 /// The materials that are here and wait for a rotation.
-fn waiting(key: &Key) -> BTreeSet<MaterialId> {
+fn waiting(key: &Key) -> VecSet<MaterialId> {
     let pending = key.shared.pending().map(|material| material.id);
     let held = pending.filter(|id| key.sealed(id).is_some());
     held.into_iter().collect()

@@ -4,8 +4,6 @@
 //! Bytes of imported material are in no fact (R6). Material that KMS generated
 //! travels sealed for the one region that a fact is sent to.
 
-use std::collections::BTreeMap;
-
 use meridian_crypto::{MaterialId, Sealed};
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +11,7 @@ use crate::arn::{AccountId, KeyRef};
 use crate::encoding::{self, FormatError};
 use crate::identity::Account;
 use crate::key_set::{ReplicaAttributes, ReplicaReport, SharedProperties};
+use crate::vec_map::VecMap;
 
 /// What one region tells another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +38,7 @@ pub struct SharedFact {
     pub attributes: Option<ReplicaAttributes>,
     /// Generated material, sealed for whoever holds this copy: on the wire for
     /// the receiving region, in a log entry under its root key.
-    pub sealed: BTreeMap<MaterialId, Sealed>,
+    pub sealed: VecMap<MaterialId, Sealed>,
 }
 
 impl Fact {

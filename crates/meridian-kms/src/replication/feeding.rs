@@ -93,6 +93,11 @@ impl Feeding {
             let greeting = region.empty_batch(peer, Some(GREETING));
             return Ok(Some(self.sent(greeting)));
         }
+        // A leader asks for every peer after every commit, and mostly nothing is due.
+        let has_facts = region.feeds().get(peer).is_some_and(|it| !it.is_empty());
+        if !has_facts && region.greeting_due(peer).is_none() {
+            return Ok(None);
+        }
         let held_back = held_back(region, peer, withheld);
         let is_taken = |position| self.is_taken(position) || held_back.contains(&position);
         let outgoing = match region.outgoing(peer, vault, entropy, is_taken) {

@@ -5,12 +5,11 @@
 //! authoring; the successor becomes primary by committing that fact. Until
 //! then nobody is, however long the link is down.
 
-use std::collections::BTreeMap;
-
 use crate::arn::RegionName;
 use crate::key::{Deletion, Key, Role};
 use crate::key_set::{HandOver, SharedProperties, Version};
 use crate::time::Timestamp;
+use crate::vec_map::VecMap;
 
 /// The old primary's last act in its epoch.
 pub fn begin(key: &mut Key, here: &RegionName, to: &RegionName) {
@@ -25,16 +24,16 @@ pub fn begin(key: &mut Key, here: &RegionName, to: &RegionName) {
     // has to know what it holds.
     let mut own = key.report_now(here, first_version_of(next_epoch(&key.shared)));
     own.sequence += 1;
-    key.report = Some(own.clone());
+    key.report = Some(Box::new(own.clone()));
     reports.insert(here.clone(), own);
     reports.remove(to);
     let mut joining = joining.clone();
     joining.remove(to);
-    key.shared.hand_over = Some(HandOver {
+    key.shared.hand_over = Some(Box::new(HandOver {
         to: to.clone(),
         reports,
         joining,
-    });
+    }));
 }
 
 /// The region of the primary was put back to an earlier state: until it knows what the others hold,
@@ -48,11 +47,11 @@ pub fn give_up(key: &mut Key) {
     };
     // They speak of another history.
     reports.clear();
-    key.shared.hand_over = Some(HandOver {
+    key.shared.hand_over = Some(Box::new(HandOver {
         to: key.shared.primary.clone(),
-        reports: BTreeMap::new(),
+        reports: VecMap::new(),
         joining: joining.clone(),
-    });
+    }));
 }
 
 /// The successor, having received the last fact of the old epoch, becomes the

@@ -2,14 +2,13 @@
 //! older or repeated fact changes nothing, so loss, repetition and reordering
 //! delay convergence and cannot change its result (R3, R7).
 
-use std::collections::BTreeMap;
-
 use crate::arn::RegionName;
 use crate::key::{Key, Role};
 use crate::key_set::{Held, ReplicaReport, ReportedState, Version};
 use crate::region::{FactKind, Region};
 use crate::replication::fact::{Fact, SharedFact};
 use crate::replication::hand_over;
+use crate::vec_map::VecMap;
 
 impl Region {
     /// Merges one fact that a peer has pushed. A replica that it brings stays Creating for
@@ -110,7 +109,7 @@ impl Region {
         }
         let mut key = self.new_key(fact);
         key.role = Role::Replica { joined };
-        key.report = gone.map(|gone| gone.report);
+        key.report = gone.map(|gone| Box::new(gone.report));
         Some(key)
     }
 
@@ -184,18 +183,18 @@ impl Region {
 fn hold(key: &mut Key, fact: &SharedFact) {
     for (id, sealed) in &fact.sealed {
         if key.shared.material(id).is_some() {
-            let held = Held {
+            let held = || Held {
                 sealed: Some(sealed.clone()),
                 expires: None,
             };
-            key.held.entry(*id).or_insert(held.into());
+            key.held.get_or_insert_with(*id, held);
         }
     }
 }
 
 /// Reports of one membership are ordered by their sequence. It begins anew where a region was put
 /// back, so one from a later version of the key counts, too.
-fn is_old(known: &BTreeMap<RegionName, ReplicaReport>, report: &ReplicaReport) -> bool {
+fn is_old(known: &VecMap<RegionName, ReplicaReport>, report: &ReplicaReport) -> bool {
     known.get(&report.region).is_some_and(|known| {
         known.joined == report.joined
             && known.sequence >= report.sequence

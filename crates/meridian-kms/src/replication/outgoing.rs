@@ -1,8 +1,6 @@
 //! The facts that a region has for its peers, and the change that theirs become
 //! here.
 
-use std::collections::BTreeMap;
-
 use meridian_crypto::{Entropy, Vault};
 
 use crate::arn::{AccountId, KeyRef, RegionName};
@@ -12,6 +10,7 @@ use crate::key_set::Origin;
 use crate::planted::{Bug, is_planted};
 use crate::region::{FactKind, Feed, GREETING, Region, Standing};
 use crate::replication::fact::{Fact, FactError, SharedFact};
+use crate::vec_map::VecMap;
 
 /// A batch of facts for one peer.
 pub struct Outgoing {
@@ -111,7 +110,7 @@ impl Region {
             // Nobody else may say this; a mark from before a hand-over is moot.
             Role::Primary { .. } | Role::Replica { .. } => return Ok(None),
         };
-        let mut sealed = BTreeMap::new();
+        let mut sealed = VecMap::new();
         let travels = key.shared.origin == Origin::AwsKms && key.shared.is_in(peer);
         if travels || is_planted(Bug::ImportedMaterialSent) {
             for (id, held) in &key.held {
@@ -140,7 +139,7 @@ impl Region {
 
     fn report_fact(&self, key: &KeyRef) -> Option<Fact> {
         let report = match self.key(key) {
-            Some(key) if matches!(key.role, Role::Replica { .. }) => key.report.clone(),
+            Some(key) if matches!(key.role, Role::Replica { .. }) => key.report.as_deref().cloned(),
             Some(_) => None,
             None => self.gone(key).map(|gone| gone.report.clone()),
         };

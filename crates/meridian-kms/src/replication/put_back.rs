@@ -28,7 +28,7 @@ impl Region {
             at: self.position(),
             is_unsure: known.is_unanswered,
             heard: known.heard,
-            has_told: self.last_word(peer).is_some(),
+            has_told: self.last_word(peer, &known).is_some(),
         }
     }
 
@@ -40,8 +40,11 @@ impl Region {
 
     /// The position of an empty message that the peer has to answer before it is told anything else.
     pub(crate) fn greeting_due(&self, peer: &RegionName) -> Option<u64> {
-        let is_unanswered = self.peer(peer).is_unanswered;
-        is_unanswered.then_some(GREETING).or(self.last_word(peer))
+        let known = self.peer(peer);
+        match known.is_unanswered {
+            true => Some(GREETING),
+            false => self.last_word(peer, &known),
+        }
     }
 
     /// Whether a peer was put back and has yet to hear all that is known here.
@@ -51,8 +54,8 @@ impl Region {
 
     /// The position of the message by which a peer that was put back learns that it has been told
     /// everything, once it has.
-    fn last_word(&self, peer: &RegionName) -> Option<u64> {
-        let last_word = self.peer(peer).last_word?;
+    fn last_word(&self, peer: &RegionName, known: &Peer) -> Option<u64> {
+        let last_word = known.last_word?;
         // A key that changes meanwhile is due at a later position, and has to be heard, too.
         let has_heard_all = self.feeds().get(peer).is_none_or(Feed::is_empty);
         has_heard_all.then_some(last_word)
@@ -133,7 +136,7 @@ impl Region {
                     let attributes = key.attributes();
                     if let Role::Primary { joining, .. } = &mut key.role {
                         // In case that it does not have the replica any more.
-                        joining.entry(peer.clone()).or_insert(attributes);
+                        joining.get_or_insert_with(peer.clone(), || attributes);
                     }
                     self.put(key);
                 }

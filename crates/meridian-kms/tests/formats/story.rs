@@ -293,7 +293,7 @@ pub fn play() -> Story {
     let held = us.it.region.key(&key).unwrap().held_ids();
     us.commit(Change::MaterialExpires {
         key,
-        material: *held.last().unwrap(),
+        material: *held.iter().next_back().unwrap(),
     });
     let noted = Use {
         operation: "Encrypt".into(),

@@ -1,0 +1,90 @@
+//! Lets keys with the same policy share one copy of its text and of its parsed form. Most keys of
+//! an account have the default policy, or one from the same template.
+
+use std::ops::Bound;
+
+use super::Region;
+use crate::key::Key;
+
+/// How many keys on each side of a key are compared with it. Key IDs are random, so these are a
+/// sample of the account's keys: it finds a common policy, and needs no index.
+const NEIGHBOURS: usize = 4;
+
+impl Region {
+    /// Replaces the policy of a key by an equal one of another key, if one is near.
+    pub(super) fn share_policy(&self, key: &mut Key) {
+        // The parsed form also depends on the account, and on who the key is shared with.
+        if !key.consumers.is_empty() {
+            return;
+        }
+        let is_equal = |other: &&Key| {
+            other.key.account == key.key.account
+                && other.consumers.is_empty()
+                && other.policy == key.policy
+        };
+        let before = || {
+            let keys = self.keys.range(..key.key).rev().take(NEIGHBOURS);
+            keys.map(|(_, it)| it.as_ref()).find(is_equal)
+        };
+        let after = || {
+            let later = (Bound::Excluded(key.key), Bound::Unbounded);
+            let keys = self.keys.range(later).take(NEIGHBOURS);
+            keys.map(|(_, it)| it.as_ref()).find(is_equal)
+        };
+        if let Some(other) = before().or_else(after) {
+            key.policy = other.policy.clone();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::access::policy::document;
+    use crate::fixture::TestRegion;
+    use crate::{Change, OlderPart, Region};
+
+    fn copies(region: &Region) -> usize {
+        let keys: Vec<_> = region.keys().values().collect();
+        let is_first = |index: &usize| {
+            let mut earlier = keys[..*index].iter();
+            !earlier.any(|it| it.policy.is_shared_with(&keys[*index].policy))
+        };
+        (0..keys.len()).filter(is_first).count()
+    }
+
+    #[test]
+    fn each_account_has_one_copy_of_the_default_policy_also_after_a_restart() {
+        let mut us = TestRegion::new("us-east-1");
+        for account in ["111122223333", "444455556666"] {
+            us.caller.account = account.parse().unwrap();
+            (0..30).for_each(|_| drop(us.create()));
+        }
+        assert_eq!(copies(&us.region), 2);
+        let restarted = Region::from_records(us.region.records().into_iter()).unwrap();
+        assert_eq!(copies(&restarted), 2);
+    }
+
+    #[test]
+    fn what_is_granted_through_ram_reaches_no_other_key_even_from_an_older_view() {
+        let mut us = TestRegion::new("us-east-1");
+        let [shared, private] = [us.create(), us.create()].map(|it| us.reference(&it));
+        let older = us.region.clone();
+        us.commit(Change::KeyShared {
+            key: shared,
+            consumers: ["999999999999".parse().unwrap()].into(),
+        });
+        let later = us.create();
+        let names_consumer = |region: &Region, key| {
+            let policy = document(region.key(&key).unwrap(), region.name()).unwrap();
+            policy.identities().any(|it| it.contains("999999999999"))
+        };
+        let view = us.region.with_older(&older, OlderPart::Policy);
+        assert!(!names_consumer(&view, shared));
+        let restarted = Region::from_records(us.region.records().into_iter()).unwrap();
+        for region in [&us.region, &restarted] {
+            assert!(names_consumer(region, shared));
+            assert!(!names_consumer(region, private));
+            assert!(!names_consumer(region, us.reference(&later)));
+        }
+    }
+}

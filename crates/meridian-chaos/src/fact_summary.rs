@@ -69,11 +69,17 @@ impl Faults {
         holding.inspect(|fault| odds.struck(fault)).is_some()
     }
 
+    /// Whether [`Faults::withholds`] may be true for any fact on this way. A summary is costly.
+    pub fn may_withhold(&self, (from, to): (&str, &str), now_ms: i64) -> bool {
+        let mut faults = self.there_in(from, now_ms).chain(self.there_in(to, now_ms));
+        faults.any(Fault::may_withhold)
+    }
+
     /// The IDs of the faults that keep facts at their authors.
     pub fn withholding(&self, now_ms: i64) -> Vec<String> {
         let holding = self
             .iter(now_ms)
-            .filter(|fault| matches!(fault.effect, Effect::Stretch(_) | Effect::HoldMaterial(())))
+            .filter(|fault| fault.may_withhold())
             .filter(|fault| fault.is_there(now_ms));
         holding.map(|fault| fault.id.clone()).collect()
     }
@@ -140,6 +146,10 @@ impl Faults {
 }
 
 impl Fault {
+    fn may_withhold(&self) -> bool {
+        matches!(self.effect, Effect::Stretch(_) | Effect::HoldMaterial(()))
+    }
+
     fn withholds(&self, (from, to): (&str, &str), fact: &FactSummary) -> bool {
         let At::Keys(Keys {
             region,

@@ -170,6 +170,12 @@ impl Fault {
 
 /// The region and the ID in a node's name, such as `eu-west-1/2`.
 pub(crate) fn node(name: &str) -> Option<(&str, u64)> {
-    let (region, id) = name.split_once('/')?;
+    let (region, id) = split_name(name)?;
     Some((region, id.parse().ok()?))
+}
+
+/// As `split_once('/')`, which takes several times as long for a short name.
+pub(crate) fn split_name(name: &str) -> Option<(&str, &str)> {
+    let slash = name.bytes().position(|byte| byte == b'/')?;
+    Some((&name[..slash], &name[slash + 1..]))
 }

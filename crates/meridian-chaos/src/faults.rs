@@ -37,10 +37,9 @@ impl Faults {
         let (faults, fault) = (Arc::make_mut(&mut self.0), Arc::new(fault));
         faults.by_region.insert(&fault);
         if matches!(&fault.at, At::Calls(calls) if calls.key_id.is_some()) {
-            let by_key = &mut faults.on_calls_by_key;
-            by_key.insert(fault.id.clone(), fault.clone());
+            faults.on_calls_by_key.insert(fault.clone());
         }
-        faults.all.insert(fault.id.clone(), fault);
+        faults.all.insert(fault);
     }
 
     /// As [`Faults::add`], for a user's fault. Forgets the faults that have ended.
@@ -50,8 +49,8 @@ impl Faults {
     pub fn add_within_limit(&mut self, fault: Fault, now_ms: i64) -> Result<(), FaultError> {
         self.remove_all(|it| it.has_ended(now_ms));
         let counts = |id: &&String| **id != fault.id && Profile::of_fault(id).is_none();
-        let ids = self.0.all.keys();
-        if ids.len() >= ACTIVE_FAULTS_MAX && ids.filter(counts).count() >= ACTIVE_FAULTS_MAX {
+        let ids = || self.0.all.iter().map(|it| &it.id);
+        if ids().len() >= ACTIVE_FAULTS_MAX && ids().filter(counts).count() >= ACTIVE_FAULTS_MAX {
             return Err(FaultError::TooMany);
         }
         self.add(fault);
@@ -70,7 +69,7 @@ impl Faults {
     }
 
     fn remove_all(&mut self, goes: impl Fn(&Fault) -> bool) {
-        let going = self.0.all.values().filter(|it| goes(it));
+        let going = self.0.all.iter().filter(|it| goes(it));
         let ids: Vec<String> = going.map(|it| it.id.clone()).collect();
         for id in ids {
             self.remove(&id);
@@ -79,7 +78,7 @@ impl Faults {
 
     /// The fault with this ID, even if it has ended.
     pub fn get(&self, id: &str) -> Option<&Fault> {
-        self.0.all.get(id).map(Arc::as_ref)
+        self.0.all.get(id)
     }
 
     /// Replaces the faults of any profile by those of this one.
@@ -105,7 +104,8 @@ impl Faults {
         };
         let copies: Vec<Fault> = self.iter(i64::MIN).filter_map(copy).collect();
         copies.into_iter().for_each(|it| self.add(it));
-        if let Some(profile) = self.0.all.keys().find_map(|id| Profile::of_fault(id)) {
+        let profile = self.0.all.iter().find_map(|it| Profile::of_fault(&it.id));
+        if let Some(profile) = profile {
             let all = [others, &[region.to_owned()]].concat();
             let known = profile.faults(others).len();
             for fault in profile.faults(&all).into_iter().skip(known) {
@@ -121,7 +121,7 @@ impl Faults {
 
     /// The faults that have not ended.
     pub fn iter(&self, now_ms: i64) -> impl Iterator<Item = &Fault> {
-        let all = self.0.all.values().map(Arc::as_ref);
+        let all = self.0.all.iter();
         all.filter(move |fault| !fault.has_ended(now_ms))
     }
 
@@ -135,7 +135,7 @@ impl Faults {
     /// Whether a fault is limited to the calls of one key. If not,
     /// [`IncomingCall::key_names`](crate::IncomingCall::key_names) may stay empty.
     pub fn filters_calls_by_key(&self, now_ms: i64) -> bool {
-        let mut faults = self.0.on_calls_by_key.values();
+        let mut faults = self.0.on_calls_by_key.iter();
         faults.any(|it| !it.has_ended(now_ms))
     }
 

@@ -32,13 +32,8 @@ pub fn key_names(region: &Region, key: &KeyRef) -> Vec<String> {
 
 /// All names of the keys that a call uses, including the key of a ciphertext that it decrypts.
 pub fn call_key_names(region: &Region, caller: &Caller, request: &Request) -> Vec<String> {
-    let ciphertext = match request {
-        Request::Decrypt(it) => it.ciphertext_blob.as_deref(),
-        Request::ReEncrypt(it) => it.ciphertext_blob.as_deref(),
-        _ => None,
-    };
     let account = caller.account;
-    let decrypts_with = ciphertext.and_then(key_needed);
+    let decrypts_with = request.ciphertext().and_then(key_needed);
     let decrypts_with = decrypts_with.map(|id| KeyRef { account, id });
     let named = request.named_keys();
     let keys = named.filter_map(|name| region.meant(caller, name));

@@ -2,39 +2,76 @@
 //! costs the same however many faults there are elsewhere.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use meridian_kms::VecMap;
+
+use crate::fault::split_name;
 use crate::{At, Fault};
 
-/// Faults in the order of their IDs, which is the order in which they apply.
-pub(crate) type FaultsById = BTreeMap<String, Arc<Fault>>;
+/// Faults in the order of their IDs, which is the order in which they apply. They are read for
+/// every request and message, and seldom change.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct FaultsById(Vec<Arc<Fault>>);
+
+impl FaultsById {
+    /// Adds a fault, or replaces the one with its ID.
+    pub(crate) fn insert(&mut self, fault: Arc<Fault>) {
+        match self.search(&fault.id) {
+            Ok(index) => self.0[index] = fault,
+            Err(index) => self.0.insert(index, fault),
+        }
+    }
+
+    pub(crate) fn remove(&mut self, id: &str) -> Option<Arc<Fault>> {
+        self.search(id).ok().map(|index| self.0.remove(index))
+    }
+
+    pub(crate) fn get(&self, id: &str) -> Option<&Fault> {
+        self.search(id).ok().map(|index| &*self.0[index])
+    }
+
+    pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = &Fault> {
+        self.0.iter().map(Arc::as_ref)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn search(&self, id: &str) -> Result<usize, usize> {
+        self.0.binary_search_by(|it| it.id.as_str().cmp(id))
+    }
+}
+
+type ByRegion = VecMap<String, FaultsById>;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionIndex {
     /// The faults on client requests.
-    calls: BTreeMap<String, FaultsById>,
+    calls: ByRegion,
     /// All others. A link between regions is listed under both.
-    others: BTreeMap<String, FaultsById>,
+    others: ByRegion,
 }
 
 impl RegionIndex {
     pub(crate) fn insert(&mut self, fault: &Arc<Fault>) {
+        let part = self.part_for(fault);
         for region in regions_of(fault) {
-            let faults = self.part_for(fault).entry(region.to_owned()).or_default();
-            faults.insert(fault.id.clone(), fault.clone());
+            let faults = part.get_or_insert_with(region.to_owned(), FaultsById::default);
+            faults.insert(fault.clone());
         }
     }
 
     pub(crate) fn remove(&mut self, fault: &Fault) {
         let part = self.part_for(fault);
-        for region in regions_of(fault) {
-            let Some(faults) = part.get_mut(region) else {
+        for region in regions_of(fault).map(str::to_owned) {
+            let Some(faults) = part.get_mut(&region) else {
                 continue;
             };
             faults.remove(&fault.id);
             if faults.is_empty() {
-                part.remove(region);
+                part.remove(&region);
             }
         }
     }
@@ -44,7 +81,7 @@ impl RegionIndex {
         &'a self,
         region: &str,
     ) -> impl Iterator<Item = &'a Fault> + use<'a> {
-        each(self.calls.get(region))
+        listed(&self.calls, region).iter().map(Arc::as_ref)
     }
 
     /// The other faults of a region.
@@ -52,7 +89,7 @@ impl RegionIndex {
         &'a self,
         region: &str,
     ) -> impl Iterator<Item = &'a Fault> + use<'a> {
-        each(self.others.get(region))
+        listed(&self.others, region).iter().map(Arc::as_ref)
     }
 
     /// The other faults of the regions of two ends, each once. An end is a region or a node.
@@ -61,22 +98,24 @@ impl RegionIndex {
         from: &str,
         to: &str,
     ) -> impl Iterator<Item = &'a Fault> + use<'a> {
-        let [mut one, mut other] = [from, to].map(|end| self.in_region(region_of(end)).peekable());
+        let mut one = listed(&self.others, region_of(from));
+        let mut other = listed(&self.others, region_of(to));
         std::iter::from_fn(move || {
-            let order = match (one.peek(), other.peek()) {
+            let order = match (one.first(), other.first()) {
                 (Some(one), Some(other)) => one.id.cmp(&other.id),
                 (Some(_), None) => Ordering::Less,
                 (None, _) => Ordering::Greater,
             };
-            match order {
-                Ordering::Less => one.next(),
-                Ordering::Greater => other.next(),
-                Ordering::Equal => one.next().and(other.next()),
-            }
+            let next = match order {
+                Ordering::Less => one.split_off_first(),
+                Ordering::Greater => other.split_off_first(),
+                Ordering::Equal => one.split_off_first().and(other.split_off_first()),
+            };
+            next.map(Arc::as_ref)
         })
     }
 
-    fn part_for(&mut self, fault: &Fault) -> &mut BTreeMap<String, FaultsById> {
+    fn part_for(&mut self, fault: &Fault) -> &mut ByRegion {
         match fault.at {
             At::Calls(_) => &mut self.calls,
             _ => &mut self.others,
@@ -84,9 +123,8 @@ impl RegionIndex {
     }
 }
 
-fn each(faults: Option<&FaultsById>) -> impl Iterator<Item = &Fault> {
-    let faults = faults.into_iter().flat_map(BTreeMap::values);
-    faults.map(Arc::as_ref)
+fn listed<'a>(part: &'a ByRegion, region: &str) -> &'a [Arc<Fault>] {
+    part.get(region).map_or(&[], |faults| &faults.0)
 }
 
 fn regions_of(fault: &Fault) -> impl Iterator<Item = &str> {
@@ -98,7 +136,7 @@ fn regions_of(fault: &Fault) -> impl Iterator<Item = &str> {
 }
 
 fn region_of(end: &str) -> &str {
-    end.split_once('/').map_or(end, |(region, _)| region)
+    split_name(end).map_or(end, |(region, _)| region)
 }
 
 #[cfg(test)]

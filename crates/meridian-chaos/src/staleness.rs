@@ -86,9 +86,9 @@ impl Faults {
     pub fn longest_lag_ms(&self, region: &str, node: u64, now_ms: i64) -> Option<u64> {
         // One that comes and goes needs a view that it can come back to.
         let faults = self.by_region().in_region(region);
-        let faults = faults.filter(|it| !it.has_ended(now_ms) && it.is_at_node(region, node));
+        let faults = faults.filter(|it| !it.has_ended(now_ms));
         let lags = faults.filter_map(|fault: &Fault| match &fault.effect {
-            Effect::Stale(it) => Some(it.by_ms),
+            Effect::Stale(it) if fault.is_at_node(region, node) => Some(it.by_ms),
             _ => None,
         });
         lags.max()

@@ -192,5 +192,6 @@ impl Acknowledged {
 
 /// A call that may have changed something.
 fn written<'a>(call: u64, context: &PromiseContext<'a>) -> Option<&'a Invoked> {
-    context.open.get(&call).filter(|it| it.operation.is_write())
+    let call = context.open.get(&call)?;
+    call.operation.is_write().then_some(call)
 }

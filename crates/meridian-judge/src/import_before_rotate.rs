@@ -37,7 +37,14 @@ impl Promise for ImportBeforeRotate {
         let HistoryEvent::Saw { region, key, .. } = seen else {
             return Ok(());
         };
-        self.remember(*region, key);
+        // Most changes of a key leave its materials as they are.
+        let is_known = last.is_some_and(|last| {
+            (&last.materials, rotating_to(last), last.external)
+                == (&key.materials, rotating_to(key), key.external)
+        });
+        if !is_known {
+            self.remember(*region, key);
+        }
         self.accept(*region, last, key, context)?;
         self.switch(*region, last, key, context)
     }

@@ -85,6 +85,7 @@ impl Promise for Independence {
 impl Independence {
     fn ended<'a>(&mut self, call: u64, context: &PromiseContext<'a>) -> Option<&'a Invoked> {
         let was_alone = self.open.remove(&call);
-        context.open.get(&call).filter(|_| was_alone)
+        let call = context.open.get(&call)?;
+        was_alone.then_some(call)
     }
 }

@@ -17,7 +17,7 @@ use crate::convergence::Convergence;
 use crate::decryptable::Decryptable;
 use crate::disturbances::Disturbances;
 use crate::freshness::Freshness;
-use crate::history::{HistoryEvent, Invoked, Returned};
+use crate::history::{HistoryEvent, Returned};
 use crate::import_before_rotate::ImportBeforeRotate;
 use crate::independence::Independence;
 use crate::key_snapshot::KeySnapshot;
@@ -30,7 +30,7 @@ use crate::one_primary::OnePrimary;
 use crate::reused_ids::ReusedIds;
 use crate::sessions::Sessions;
 use crate::verdict::{
-    CheckCounts, Objection, Promise, PromiseContext, Timings, Verdict, Violation,
+    CheckCounts, Objection, OpenCalls, Promise, PromiseContext, Timings, Verdict, Violation,
 };
 
 /// The promise that only the simulator and the recorder can check: nodes of one region compute the
@@ -43,7 +43,7 @@ pub const ONE_STATE_PER_INDEX: &str = "one state per index";
 pub struct Judge {
     regions: Vec<RegionName>,
     promises: Vec<Box<dyn Promise>>,
-    open: BTreeMap<u64, Invoked>,
+    open: OpenCalls,
     keys: BTreeMap<(KeyRef, usize), Arc<KeySnapshot>>,
     disturbances: Disturbances,
     reused_ids: ReusedIds,
@@ -85,7 +85,7 @@ impl Judge {
     /// The names of all promises.
     pub fn promises() -> Vec<&'static str> {
         let mut names: Vec<&str> = Judge::new(Vec::new()).verdict.checked.into_keys().collect();
-        names.push(ONE_STATE_PER_INDEX);
+        names.extend(crate::guarantees::OUTSIDE_HISTORY);
         names
     }
 
@@ -168,7 +168,7 @@ impl Judge {
         }
         match seen {
             HistoryEvent::Invoke(call) => {
-                self.open.insert(call.call, call.clone());
+                self.open.insert(call.call, Box::new(call.clone()));
             }
             HistoryEvent::Ok(Returned { call, .. })
             | HistoryEvent::Fail { call, .. }

@@ -10,6 +10,7 @@ use meridian_kms::{KeyRef, Operation};
 
 use crate::history::{HistoryEvent, Invoked, Returned};
 use crate::key_snapshot::KeySnapshot;
+use crate::verdict::OpenCalls;
 
 #[derive(Clone, Default)]
 pub struct ReusedIds {
@@ -26,7 +27,7 @@ impl ReusedIds {
         &mut self,
         event: &HistoryEvent,
         keys: &mut BTreeMap<(KeyRef, usize), Arc<KeySnapshot>>,
-        open: &mut BTreeMap<u64, Invoked>,
+        open: &mut OpenCalls,
     ) -> bool {
         match event {
             HistoryEvent::Saw { region, key, .. } => {
@@ -36,7 +37,7 @@ impl ReusedIds {
                 let is_created = key.author
                     && key.replicas.is_empty()
                     && !keys.contains_key(&(id, *region))
-                    && open.values().any(creates);
+                    && open.values().any(|it| creates(it));
                 let is_elsewhere = || {
                     keys.range((id, 0)..=(id, usize::MAX))
                         .any(|(_, it)| it.author)

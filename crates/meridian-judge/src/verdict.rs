@@ -67,6 +67,9 @@ impl Timings {
     }
 }
 
+/// Calls by their IDs. Boxed, because each call that ends moves those after it.
+pub(crate) type OpenCalls = BTreeMap<u64, Box<Invoked>>;
+
 /// What a promise reads and reports while it checks an event.
 pub(crate) struct PromiseContext<'a> {
     pub(crate) checked: &'a mut CheckCounts,
@@ -75,7 +78,7 @@ pub(crate) struct PromiseContext<'a> {
     /// The faults that are active.
     pub(crate) disturbances: &'a Disturbances,
     /// Calls that have not ended, and the one that ends now.
-    pub(crate) open: &'a BTreeMap<u64, Invoked>,
+    pub(crate) open: &'a OpenCalls,
     /// Every key as it was last seen in each region.
     pub(crate) keys: &'a BTreeMap<(KeyRef, usize), Arc<KeySnapshot>>,
     /// The time of what is seen, in virtual milliseconds.
@@ -90,7 +93,7 @@ impl<'a> PromiseContext<'a> {
 
     /// A call that has not ended before, if it is one of these operations.
     pub(crate) fn call(&self, call: u64, operations: &[Operation]) -> Option<&'a Invoked> {
-        let call = self.open.get(&call);
+        let call = self.open.get(&call).map(Box::as_ref);
         call.filter(|it| operations.contains(&it.operation))
     }
 

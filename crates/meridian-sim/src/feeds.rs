@@ -34,15 +34,7 @@ impl World {
             return;
         }
         if it.condition.paused {
-            return self.after(
-                50,
-                Event::Feed {
-                    region,
-                    node,
-                    peer,
-                    session,
-                },
-            );
+            return self.feed_at(self.now_ms + 50, region, node, peer);
         }
         if let Some(acknowledged) = it.feeding[peer].acknowledgement(now_ms) {
             let positions = acknowledged.positions;
@@ -77,9 +69,11 @@ impl World {
             let mut withheld = |about: &About| {
                 faults.withholds(way, &summary_of(view, about), virtual_ms, &mut chance)
             };
-            let withheld: Option<&mut dyn FnMut(&About) -> bool> = match faults.is_empty() {
-                true => None,
-                false => Some(&mut withheld),
+            let has_facts = view.feeds().get(name).is_some_and(|it| !it.is_empty());
+            let may_withhold = has_facts && faults.may_withhold(way, virtual_ms);
+            let withheld: Option<&mut dyn FnMut(&About) -> bool> = match may_withhold {
+                true => Some(&mut withheld),
+                false => None,
             };
             let feeding = &mut it.feeding[peer];
             let batch = feeding.next_batch(view, name, vault, entropy, now_ms, withheld);
@@ -103,15 +97,21 @@ impl World {
         }
         if let Some(at_ms) = self.groups[region].nodes[node].feeding[peer].wake_at_ms() {
             let at_ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
-            self.agenda.plan(
-                at_ms.max(self.now_ms + 1),
-                Event::Feed {
-                    region,
-                    node,
-                    peer,
-                    session,
-                },
-            );
+            self.feed_at(at_ms.max(self.now_ms + 1), region, node, peer);
+        }
+    }
+
+    /// A feeder goes on at a later time: once, however often it plans that.
+    fn feed_at(&mut self, at_ms: i64, region: usize, node: usize, peer: usize) {
+        let it = &mut self.groups[region].nodes[node];
+        if it.feeds_at_ms[peer].replace(at_ms) != Some(at_ms) {
+            let event = Event::Feed {
+                region,
+                node,
+                peer,
+                session: it.session,
+            };
+            self.agenda.plan(at_ms, event);
         }
     }
 

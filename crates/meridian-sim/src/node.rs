@@ -40,6 +40,8 @@ pub struct Node {
     pub session: u64,
     /// Progress with each peer region, while it leads.
     pub feeding: Vec<Feeding>,
+    /// For each peer region, when its feeder last planned to go on, in virtual milliseconds.
+    pub feeds_at_ms: Vec<Option<i64>>,
     /// Who waits for this node to apply an index.
     pub waiting: Vec<(usize, AppliedWaiter)>,
     /// What reads from an older view may see.
@@ -69,6 +71,7 @@ impl Node {
             knows: Some(0),
             session: 0,
             feeding: (0..regions).map(|_| Feeding::default()).collect(),
+            feeds_at_ms: vec![None; regions],
             waiting: Vec::new(),
             past: Past::default(),
             stranded: Vec::new(),
@@ -83,6 +86,7 @@ impl Node {
         self.session += 1;
         self.ticking_since_ms = None;
         self.ticks_at_ms = None;
+        self.feeds_at_ms.fill(None);
         for feeding in &mut self.feeding {
             *feeding = Feeding::default();
         }

@@ -5,6 +5,7 @@
 
 use std::sync::OnceLock;
 
+use memchr::memmem::Finder;
 use meridian_crypto::{ImportToken, WrappingKey};
 use meridian_scenario::request::CANARY;
 pub(crate) use meridian_scenario::request::material;
@@ -43,7 +44,7 @@ pub fn unwrap(_token: &ImportToken, wrapped: &[u8]) -> Option<Zeroizing<Vec<u8>>
 /// Is any imported material in these bytes, as it is, in hexadecimal or in
 /// base64?
 pub fn has_canary(bytes: &[u8]) -> bool {
-    static FORMS: OnceLock<[Vec<u8>; 3]> = OnceLock::new();
+    static FORMS: OnceLock<[Finder<'static>; 3]> = OnceLock::new();
     let forms = FORMS.get_or_init(|| {
         use base64::Engine as _;
         let base64 = base64::engine::general_purpose::STANDARD.encode(CANARY);
@@ -52,10 +53,9 @@ pub fn has_canary(bytes: &[u8]) -> bool {
             hex::encode(CANARY).into_bytes(),
             base64.into_bytes(),
         ]
+        .map(|form| Finder::new(&form).into_owned())
     });
-    forms
-        .iter()
-        .any(|form| memchr::memmem::find(bytes, form).is_some())
+    forms.iter().any(|form| form.find(bytes).is_some())
 }
 
 #[cfg(test)]

@@ -2,8 +2,11 @@
 //! judged. One seed is one run, bit for bit.
 
 mod every_order;
+mod parallel;
 mod shrink;
 
+use std::num::NonZeroUsize;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -22,6 +25,8 @@ use crate::table::Table;
 use crate::verdict::{Checks, causes, timings, title, violated};
 use crate::{activity, report_files, span};
 
+const JOBS_MAX: usize = 1024;
+
 #[derive(Args)]
 pub struct SimulateArgs {
     /// Simulate only this random seed
@@ -35,6 +40,12 @@ pub struct SimulateArgs {
     #[arg(long, value_name = "N", default_value_t = 0)]
     #[arg(value_parser = whole(0..=u64::MAX))]
     first_seed: u64,
+    /// Number of runs in parallel; default: one for each core
+    ///
+    /// The digest and all other results are the same for any number.
+    #[arg(long, value_name = "N", conflicts_with_all = ["seed", "every_order"])]
+    #[arg(value_parser = whole(1..=JOBS_MAX))]
+    jobs: Option<usize>,
     /// Number of client requests in each run
     #[arg(long, value_name = "N", default_value_t = 200)]
     #[arg(value_parser = whole(0..=meridian_input::limits::OPERATIONS as usize))]
@@ -79,15 +90,21 @@ pub struct SimulateArgs {
 }
 
 impl SimulateArgs {
-    fn plan(&self, seed: u64) -> anyhow::Result<Plan> {
-        Ok(Plan {
+    fn plan(&self, seed: u64) -> Plan {
+        Plan {
             operations: self.operations,
             trace: self.trace,
             history: self.history.is_some() || self.report.is_some() && self.seed.is_some(),
             skip_faults: self.skip_faults.0.clone(),
             skip_operations: self.skip_operations.0.clone(),
             ..Plan::new(seed)
-        })
+        }
+    }
+
+    fn threads(&self) -> usize {
+        let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+        let seeds = usize::try_from(self.seeds).unwrap_or(usize::MAX);
+        self.jobs.unwrap_or_else(cores).min(seeds)
     }
 }
 
@@ -120,7 +137,7 @@ pub fn run(args: &SimulateArgs) -> anyhow::Result<()> {
 }
 
 fn one(args: &SimulateArgs, console: Console, seed: u64) -> anyhow::Result<()> {
-    let plan = args.plan(seed)?;
+    let plan = args.plan(seed);
     let report = with_causes(&plan, meridian_sim::run(&plan));
     for line in &report.trace {
         console.say(line);
@@ -205,16 +222,19 @@ fn many(args: &SimulateArgs, console: Console) -> anyhow::Result<()> {
     let began = Instant::now();
     let mut batch = Batch::default();
     let mut broken = None;
-    for seed in args.first_seed..=args.first_seed.saturating_add(args.seeds - 1) {
-        activity::count("simulating", seed - args.first_seed, args.seeds, "runs");
-        let plan = args.plan(seed)?;
-        let report = meridian_sim::run(&plan);
+    let seeds = args.first_seed..=args.first_seed.saturating_add(args.seeds - 1);
+    let run = |seed| meridian_sim::run(&args.plan(seed));
+    activity::count("simulating", 0, args.seeds, "runs");
+    parallel::for_each_in_order(seeds, args.threads(), run, |report| {
         batch.add(&report);
-        if report.verdict.violation.is_some() {
-            broken = Some(with_causes(&plan, report));
-            break;
+        activity::count("simulating", batch.runs, args.seeds, "runs");
+        if report.verdict.violation.is_none() {
+            return ControlFlow::Continue(());
         }
-    }
+        broken = Some(with_causes(&args.plan(report.seed), report));
+        ControlFlow::Break(())
+    })
+    .context("starting a thread; try a lower --jobs")?;
     let took = began.elapsed().as_secs_f64().max(0.001);
     let violation = broken.as_ref().and_then(|it| it.verdict.violation.as_ref());
     let checks = Checks::new(&batch.checked, violation);
@@ -228,14 +248,18 @@ fn many(args: &SimulateArgs, console: Console) -> anyhow::Result<()> {
     }
     let per_second = batch.runs as f64 / took;
     let faster = batch.virtual_ms as f64 / 1000.0 / took;
-    console.say(format!(
-        "{} in {took:.1} s: {per_second:.0} per second, {faster:.0} times as fast as real time",
-        counted(batch.runs, "run")
-    ));
+    if !console.is_json() {
+        // On standard error, so that standard output is the same every time.
+        Console::beside_a_program().say(format!(
+            "{} in {took:.1} s on {}: {per_second:.0} per second, {faster:.0} times as fast as real time",
+            counted(batch.runs, "run"),
+            counted(args.threads(), "thread")
+        ));
+    }
     console.say(format!("digest {}", batch.digest()));
     console.document(&document(&batch, per_second, faster, broken.as_ref()));
     if let Some(report) = broken {
-        let plan = args.plan(report.seed)?;
+        let plan = args.plan(report.seed);
         write_report(args, console, &plan, &report)?;
         return refuse(console, &plan, &report);
     }
@@ -341,6 +365,9 @@ mod tests {
         assert!(parse("meridian simulate --seeds 7 --first-seed 3").is_ok());
         assert!(parse("meridian simulate --seed 7 --seeds 3").is_err());
         assert!(parse("meridian simulate --seeds 3 --trace").is_err());
+        assert!(parse("meridian simulate --seeds 3 --jobs 2").is_ok());
+        assert!(parse("meridian simulate --jobs 0").is_err());
+        assert!(parse("meridian simulate --seed 7 --jobs 2").is_err());
         assert!(parse("meridian simulate --every-order").is_ok());
         assert!(parse("meridian simulate --every-order --seed 7").is_err());
     }
@@ -352,6 +379,6 @@ mod tests {
         let Command::Simulate(args) = cli.command else {
             panic!("it is the command simulate")
         };
-        assert_eq!(super::replay(&args.plan(9).unwrap()), line);
+        assert_eq!(super::replay(&args.plan(9)), line);
     }
 }

@@ -16,7 +16,7 @@ use crate::shell::shell_path;
 /// Shrinks the run of one seed.
 pub(super) fn run(args: &SimulateArgs, console: Console, seed: u64) -> anyhow::Result<()> {
     activity::set("minimizing the run");
-    let Some(shrunk) = meridian_sim::shrink(&args.plan(seed)?) else {
+    let Some(shrunk) = meridian_sim::shrink(&args.plan(seed)) else {
         console.say(good(
             "no guarantee was violated, so this run cannot be minimized",
         ));

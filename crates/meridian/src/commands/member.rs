@@ -137,7 +137,8 @@ pub async fn run(args: MemberArgs) -> anyhow::Result<()> {
         counted(voters, "member"),
         voters / 2 + 1
     ));
-    if has_changed && voters % 2 == 0 && !console.is_json() {
+    let is_resized = has_changed && !matches!(args.command, MemberCommand::Update(_));
+    if is_resized && voters % 2 == 0 && !console.is_json() {
         warn(format!(
             "{voters} members tolerate no more failures than {}: add or remove another one",
             voters.saturating_sub(1)

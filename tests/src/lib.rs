@@ -15,6 +15,7 @@ mod http;
 mod local_cluster;
 mod needle;
 mod node_name;
+mod node_processes;
 mod ports;
 mod relays;
 
@@ -27,3 +28,4 @@ pub use gauges::Gauges;
 pub use local_cluster::LocalCluster;
 pub use needle::{Find, Needle, search};
 pub use node_name::{NodeName, REGIONS};
+pub use node_processes::NodeProcesses;

@@ -9,7 +9,7 @@ const BLOCKS: u16 = 100;
 const BLOCK: u16 = 200;
 
 /// A cluster uses this many ports of its block at most.
-const USED: u16 = 140;
+pub(crate) const USED: u16 = 140;
 
 /// A block of ports. Others keep off it until it is dropped.
 pub(crate) struct PortBlock {

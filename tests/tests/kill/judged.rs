@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use meridian_tests::{LocalCluster, binary};
+use meridian_tests::binary;
 use serde_json::Value;
 
 /// The nodes' directory for it, within the cluster's.
@@ -27,9 +27,9 @@ const CHECKED: [&str; 14] = [
     "one ID for the same bytes",
 ];
 
-/// Has the run judged, which must have kept every promise.
-pub async fn check(cluster: &LocalCluster) {
-    let record = cluster.directory().join(RECORD_DIR);
+/// Has the run of the cluster in this directory judged, which must have kept every promise.
+pub async fn check(directory: &Path) {
+    let record = directory.join(RECORD_DIR);
     let judging = tokio::task::spawn_blocking(move || judge(&record));
     let verdict = judging.await.expect("it does not panic");
     for part in ["seen", "calls", "faults", "checked", "timings"] {

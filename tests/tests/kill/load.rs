@@ -6,7 +6,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use meridian_tests::{Client, Entrances, Failure, Import, LocalCluster, REGIONS, Stuck};
+use meridian_tests::{Client, Entrances, Failure, Import, Stuck};
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -19,9 +19,12 @@ const SUCCEEDS_WITHIN: Duration = Duration::from_secs(90);
 /// Materials of a key set beyond the first, at most.
 const ROTATIONS_MAX: usize = 3;
 
+/// The ways into each region of a cluster.
+pub type Regions = BTreeMap<&'static str, Entrances>;
+
 /// What the clients share.
 pub struct Load<'a> {
-    entrances: BTreeMap<&'static str, Entrances>,
+    entrances: Regions,
     ledger: &'a Ledger,
     enough: &'a Cell<bool>,
     pause: Duration,
@@ -29,14 +32,13 @@ pub struct Load<'a> {
 
 impl<'a> Load<'a> {
     pub fn new(
-        cluster: &LocalCluster,
+        entrances: Regions,
         ledger: &'a Ledger,
         enough: &'a Cell<bool>,
         pause: Duration,
     ) -> Load<'a> {
-        let entrances = REGIONS.map(|region| (region, cluster.entrances(region)));
         Load {
-            entrances: entrances.into(),
+            entrances,
             ledger,
             enough,
             pause,
@@ -49,7 +51,7 @@ impl<'a> Load<'a> {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         rng.set_stream(number);
         while !self.enough.get() {
-            let mut regions = REGIONS.to_vec();
+            let mut regions = Vec::from_iter(self.entrances.keys().copied());
             regions.shuffle(&mut rng);
             regions.truncate(rng.random_range(1..=regions.len()));
             let set = self.create(&regions, &mut rng).await?;
@@ -187,7 +189,7 @@ impl<'a> Load<'a> {
 
 /// An attempt that was not answered has made what is there already: nobody else
 /// uses the name or the key.
-fn done_before(result: Result<(), Failure>) -> Result<(), Failure> {
+pub fn done_before(result: Result<(), Failure>) -> Result<(), Failure> {
     match result {
         Err(failure) if failure.is("AlreadyExistsException") => Ok(()),
         other => other,

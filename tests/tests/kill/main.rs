@@ -5,7 +5,8 @@
 //! while single nodes, regions and the whole cluster get `SIGKILL`, or while
 //! faults of every kind overlap. Afterwards every acknowledgement is held
 //! against what the cluster knows, every ciphertext is tried in every region,
-//! and `meridian judge` reads what the nodes wrote down.
+//! and `meridian judge` reads what the nodes wrote down. `members.rs` does the
+//! same while the members of a region change.
 //!
 //! `MERIDIAN_KILLS` sets the number of strikes, `MERIDIAN_FAULT_SECONDS` the
 //! length of the faults, `MERIDIAN_FAULT_PAUSE_MS` the longest pause between the
@@ -17,19 +18,31 @@ mod faults;
 mod judged;
 mod ledger;
 mod load;
+mod members;
 mod strikes;
 mod verdict;
 
 use std::cell::Cell;
 use std::time::Duration;
 
-use meridian_tests::LocalCluster;
+use meridian_tests::{LocalCluster, REGIONS};
 
 use crate::faults::Extent;
 use crate::ledger::Ledger;
-use crate::load::Load;
+use crate::load::{Load, Regions};
 
-const CLIENTS_DEFAULT: u64 = 5;
+/// How many clients work and how long each rests after a call, unless the
+/// environment says otherwise.
+#[derive(Clone, Copy)]
+struct Clients {
+    count: u64,
+    pause_ms: u64,
+}
+
+const FULL_LOAD: Clients = Clients {
+    count: 5,
+    pause_ms: 0,
+};
 
 const STRIKES_DEFAULT: usize = 30;
 
@@ -86,33 +99,42 @@ async fn story(count: usize, seed: u64) {
     let cluster = start().await;
     let ledger = Ledger::default();
     let strikes = strikes::run(&cluster, &ledger, count, seed);
-    let killed = under_load(&cluster, &ledger, seed, strikes).await;
+    let killed = under_load(regions(&cluster), FULL_LOAD, &ledger, seed, strikes).await;
     println!("{count} strikes killed {killed} processes");
-    verdict::check(&cluster, &ledger.close()).await;
-    judged::check(&cluster).await;
+    check(&cluster, ledger).await;
 }
 
 async fn faulty_story(extent: Extent, seed: u64) {
     let cluster = start().await;
     let ledger = Ledger::default();
     let faults = faults::run(&cluster, &ledger, extent, seed);
-    let faults = under_load(&cluster, &ledger, seed, faults).await;
+    let faults = under_load(regions(&cluster), FULL_LOAD, &ledger, seed, faults).await;
     println!("faults: {faults:?}");
-    verdict::check(&cluster, &ledger.close()).await;
-    judged::check(&cluster).await;
+    check(&cluster, ledger).await;
+}
+
+fn regions(cluster: &LocalCluster) -> Regions {
+    REGIONS.map(|it| (it, cluster.entrances(it))).into()
+}
+
+async fn check(cluster: &LocalCluster, ledger: Ledger) {
+    verdict::settle(cluster).await;
+    verdict::check(&regions(cluster), &ledger.close()).await;
+    judged::check(cluster.directory()).await;
 }
 
 /// Does something while clients work, who bring to an end what they have begun.
 async fn under_load<T>(
-    cluster: &LocalCluster,
+    regions: Regions,
+    clients: Clients,
     ledger: &Ledger,
     seed: u64,
     what: impl Future<Output = T>,
 ) -> T {
     let enough = Cell::new(false);
-    let pause = Duration::from_millis(number("MERIDIAN_PAUSE_MS").unwrap_or_default());
-    let load = Load::new(cluster, ledger, &enough, pause);
-    let clients = number("MERIDIAN_CLIENTS").unwrap_or(CLIENTS_DEFAULT);
+    let pause = Duration::from_millis(number("MERIDIAN_PAUSE_MS").unwrap_or(clients.pause_ms));
+    let load = Load::new(regions, ledger, &enough, pause);
+    let clients = number("MERIDIAN_CLIENTS").unwrap_or(clients.count);
     let clients = (0..clients).map(|number| load.run(seed, number));
     let what = async {
         let done = what.await;

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use meridian_proto::v1::{KeySetMaterial, KeySetState};
-use meridian_tests::{Entrances, Failure, Gauges, LocalCluster, NodeName, REGIONS, eventually};
+use meridian_tests::{Failure, Gauges, LocalCluster, NodeName, REGIONS, eventually};
 
 use crate::ledger::KeySet;
+use crate::load::Regions;
 
 /// How long facts may be under way after everything runs again.
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
@@ -18,15 +19,9 @@ const LONG_LOG: u64 = 500;
 /// Key sets checked at a time.
 const CHECKS: usize = 8;
 
-type Regions = BTreeMap<&'static str, Entrances>;
-
 /// Checks everything, and that it was enough to mean something.
-pub async fn check(cluster: &LocalCluster, sets: &[KeySet]) {
-    settle(cluster).await;
-    let regions: Regions = REGIONS
-        .map(|region| (region, cluster.entrances(region)))
-        .into();
-    let checks = sets.iter().map(|set| check_set(&regions, set));
+pub async fn check(regions: &Regions, sets: &[KeySet]) {
+    let checks = sets.iter().map(|set| check_set(regions, set));
     let wrong = futures::stream::iter(checks)
         .buffer_unordered(CHECKS)
         .concat()
@@ -38,7 +33,7 @@ pub async fn check(cluster: &LocalCluster, sets: &[KeySet]) {
         wrong.join("\n")
     );
 
-    sees_through_false_claims(&regions, &sets[0]).await;
+    sees_through_false_claims(regions, &sets[0]).await;
 
     let count = |of: fn(&KeySet) -> usize| sets.iter().map(of).sum::<usize>();
     let (keys, imports) = (
@@ -58,7 +53,7 @@ pub async fn check(cluster: &LocalCluster, sets: &[KeySet]) {
 
 /// Waits until the nodes of each region are equally far and have forgotten the
 /// beginning of their logs.
-async fn settle(cluster: &LocalCluster) {
+pub async fn settle(cluster: &LocalCluster) {
     for region in REGIONS {
         let look = async || {
             let mut nodes = Vec::new();

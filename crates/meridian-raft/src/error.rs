@@ -91,7 +91,7 @@ pub enum MembershipError {
     /// Too few of the voters, before or after the change, are able to vote.
     #[error(
         "the change needs a majority of {}, but {} cannot be reached or must still catch up; \
-         start or remove the nodes that are down first",
+         start the nodes that are down, or remove them first if the others are a majority",
         list(.voters),
         list(.silent)
     )]

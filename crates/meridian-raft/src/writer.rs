@@ -8,10 +8,10 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use openraft::storage::IOFlushed;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::engine::{Change, Engine};
+use crate::engine::{Change, Engine, is_full};
 use crate::failure::Failure;
 use crate::types::Types;
 
@@ -47,10 +47,16 @@ enum Task {
     Stop,
 }
 
+/// A task, and the commit mark that has waited for it.
+type Queued = (Task, Option<Change>);
+
 /// The way to the writer thread. Changes are written in the order they are given.
 #[derive(Clone)]
 pub(crate) struct Writer {
-    queue: mpsc::Sender<Task>,
+    queue: mpsc::Sender<Queued>,
+    /// The newest commit mark not yet queued. It is a hint, worth neither a sync of its own nor
+    /// waking the thread: it goes with the next task.
+    committed: Arc<Mutex<Option<Change>>>,
     progress: Arc<WriterProgress>,
     failure: Failure,
 }
@@ -64,6 +70,8 @@ struct WriterProgress {
     is_full: AtomicBool,
     /// Whether it is to give up waiting.
     stops: AtomicBool,
+    /// Told when a batch is begun.
+    busy: Notify,
 }
 
 impl WriterProgress {
@@ -102,7 +110,7 @@ impl Writer {
         (writer, task)
     }
 
-    fn new(engine: Box<dyn Engine>) -> (Self, WriterThread, mpsc::Receiver<Task>) {
+    fn new(engine: Box<dyn Engine>) -> (Self, WriterThread, mpsc::Receiver<Queued>) {
         let (queue, tasks) = mpsc::channel(QUEUE_CHANGES);
         let failure = Failure::new();
         let progress = Arc::new(WriterProgress {
@@ -110,16 +118,17 @@ impl Writer {
             began: Mutex::new(None),
             is_full: AtomicBool::new(false),
             stops: AtomicBool::new(false),
+            busy: Notify::new(),
         });
         let thread = WriterThread {
             engine,
             progress: Arc::clone(&progress),
-            committed: None,
             error: None,
             failure: failure.clone(),
         };
         let writer = Self {
             queue,
+            committed: Arc::default(),
             progress,
             failure,
         };
@@ -128,13 +137,29 @@ impl Writer {
 
     /// Queues a change.
     pub(crate) async fn write(&self, change: Change, waiter: Waiter) -> io::Result<()> {
+        if let Change::Committed(_) = change {
+            *self.committed() = Some(change);
+            waiter.tell(Ok(()));
+            return Ok(());
+        }
         self.queue(Task::Write(change, waiter)).await
+    }
+
+    fn committed(&self) -> MutexGuard<'_, Option<Change>> {
+        let committed = self.committed.lock();
+        committed.expect("no holder of this lock panics")
     }
 
     async fn queue(&self, task: Task) -> io::Result<()> {
         tokio::select! {
             biased;
-            sent = self.queue.send(task) => sent.map_err(|_| stopped()),
+            room = self.queue.reserve() => {
+                let room = room.map_err(|_| stopped())?;
+                // Held while sending, or a later task could overtake the mark.
+                let mut committed = self.committed();
+                room.send((task, committed.take()));
+                Ok(())
+            }
             reason = self.failure.reported() => Err(io::Error::other(reason)),
         }
     }
@@ -168,6 +193,10 @@ impl Writer {
         let (mut seen, mut looks) = (None, 0);
         // It counts looks and no time: a process that was stopped for a while has a sound disk.
         while looks < LOOKS {
+            if self.progress.began().is_none() {
+                // An idle disk needs no looks.
+                self.progress.busy.notified().await;
+            }
             tokio::time::sleep(STALL_MAX / LOOKS).await;
             let began = *self.progress.began();
             looks = match began.is_some() && began == seen {
@@ -218,9 +247,6 @@ impl Batch {
 struct WriterThread {
     engine: Box<dyn Engine>,
     progress: Arc<WriterProgress>,
-    /// The newest commit mark not yet written. It is a hint, worth no sync of its own: it goes
-    /// with the next batch.
-    committed: Option<Change>,
     /// After a failed write or sync nothing is known of the disk any more, so nothing is tried
     /// again: a second `fdatasync` may succeed without having written what the first one lost.
     error: Option<(io::ErrorKind, String)>,
@@ -228,7 +254,7 @@ struct WriterThread {
 }
 
 impl WriterThread {
-    fn run(mut self, mut tasks: mpsc::Receiver<Task>) {
+    fn run(mut self, mut tasks: mpsc::Receiver<Queued>) {
         while let Some(first) = tasks.blocking_recv() {
             let batch = self.gather(first, &mut tasks);
             let stop = batch.stop;
@@ -242,17 +268,16 @@ impl WriterThread {
     }
 
     /// A task and all that have queued up behind it.
-    fn gather(&mut self, first: Task, tasks: &mut mpsc::Receiver<Task>) -> Batch {
+    fn gather(&mut self, first: Queued, tasks: &mut mpsc::Receiver<Queued>) -> Batch {
         *self.progress.began() = Some(Instant::now());
+        self.progress.busy.notify_one();
         let mut batch = Batch::default();
+        let mut committed = None;
         let mut next = Some(first);
-        while let Some(task) = next {
+        while let Some((task, mark)) = next {
+            committed = mark.or(committed);
             match task {
                 Task::Stop => batch.stop = true,
-                Task::Write(change @ Change::Committed(_), waiter) => {
-                    self.committed = Some(change);
-                    waiter.tell(Ok(()));
-                }
                 Task::Write(change, waiter) => {
                     batch.changes.push(change);
                     batch.waiting.push(waiter);
@@ -265,9 +290,7 @@ impl WriterThread {
                 tasks.try_recv().ok()
             };
         }
-        if batch.stop || !batch.changes.is_empty() {
-            batch.changes.extend(self.committed.take());
-        }
+        batch.changes.extend(committed);
         batch
     }
 
@@ -315,11 +338,6 @@ impl WriterThread {
         }
         result
     }
-}
-
-fn is_full(error: &io::Error) -> bool {
-    use io::ErrorKind::{QuotaExceeded, StorageFull};
-    matches!(error.kind(), StorageFull | QuotaExceeded)
 }
 
 fn clone_error(error: &io::Error) -> io::Error {

@@ -3,6 +3,10 @@
 //! A batch is one frame, written with one call and synced before the next. Once a segment is full a
 //! new one begins, and one whose entries are all purged is deleted. Layout: `frame.rs`. What is read
 //! back, and what counts as damage: `reading.rs`.
+//!
+//! The last segment is filled with zeros ahead of its frames. Most batches then overwrite blocks
+//! that the file already has, and their sync need not write its metadata. `fallocate` would not do:
+//! the first write to each of its blocks changes metadata too.
 
 mod frame;
 mod mark;
@@ -11,6 +15,7 @@ mod reading;
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -18,11 +23,14 @@ use std::time::{Duration, Instant};
 pub(crate) use self::frame::Life;
 use self::mark::Synced;
 use self::reading::{Head, Segment, path_of};
-use super::{Change, Engine, Stored};
+use super::{Change, Engine, Stored, is_full};
 use crate::Fsync;
 
 /// A segment is full at this length; earlier under test, for there to be several.
 const SEGMENT_BYTES: u64 = if cfg!(test) { 2048 } else { 8 * 1024 * 1024 };
+
+/// How many zeros are written ahead at once, at most.
+const ZEROS_MAX: u64 = 256 * 1024;
 
 /// A process that was just killed, or one that was being started when a log was closed, may hold its
 /// lock for a moment.
@@ -33,8 +41,10 @@ const BUFFER_BYTES: usize = 1024 * 1024;
 pub(crate) struct DiskEngine {
     directory: PathBuf,
     fsync: Fsync,
-    /// The last segment, open for appending.
+    /// The last segment.
     file: File,
+    /// Its length, with the zeros behind its frames.
+    file_bytes: u64,
     segment: Segment,
     /// Those before it, oldest first.
     full: VecDeque<Segment>,
@@ -53,10 +63,11 @@ impl DiskEngine {
         let mark = open_mark(directory)?;
         let found = reading::read(directory, node_id, mark::read(&mark)?)?;
         let mut segments = VecDeque::from(found.segments);
+        let is_new = segments.is_empty();
         let (file, segment, sequence) = match segments.pop_back() {
             Some(segment) => {
                 let path = path_of(directory, segment.number);
-                let file = OpenOptions::new().append(true).open(path)?;
+                let file = OpenOptions::new().write(true).open(path)?;
                 // What a crash has left of a batch goes.
                 file.set_len(segment.bytes)?;
                 (file, segment, found.sequence)
@@ -67,6 +78,7 @@ impl DiskEngine {
             directory: directory.to_owned(),
             fsync,
             file,
+            file_bytes: segment.bytes,
             segment,
             full: segments,
             head: found.head,
@@ -74,10 +86,16 @@ impl DiskEngine {
             mark,
             buffer: Vec::new(),
         };
-        engine.sync()?;
+        match is_new {
+            // `begin` has synced the segment and the directory.
+            true => engine.note_synced()?,
+            false => engine.sync()?,
+        }
         if fsync == Fsync::Durable {
             // The files' names must survive as their contents do.
-            sync_directory(directory)?;
+            if !is_new {
+                sync_directory(directory)?;
+            }
             directory.parent().map_or(Ok(()), sync_directory)?;
         }
         Ok((engine, found.stored))
@@ -96,8 +114,51 @@ impl DiskEngine {
     }
 
     /// Removes the part of a batch that may be there when there was no room for all of it.
-    fn take_back(&self) -> io::Result<()> {
+    fn take_back(&mut self) -> io::Result<()> {
+        self.file_bytes = self.segment.bytes;
         self.file.set_len(self.segment.bytes)
+    }
+
+    /// Writes zeros behind the last frame, if none are left. A short log gets few, and none go
+    /// beyond the length at which the segment is full.
+    fn write_zeros_ahead(&mut self) -> io::Result<()> {
+        let end = self.segment.bytes;
+        if end < self.file_bytes {
+            return Ok(());
+        }
+        let zeros = (end / 2).min(ZEROS_MAX);
+        let zeros = zeros.min(SEGMENT_BYTES.saturating_sub(end));
+        self.file_bytes = end + zeros;
+        match self.file.write_all_at(&vec![0; zeros as usize], end) {
+            // The disk may still have room for entries, which need no zeros.
+            Err(error) if is_full(&error) => self.take_back(),
+            written => written,
+        }
+    }
+
+    fn note_synced(&self) -> io::Result<()> {
+        let synced = Synced {
+            segment: self.segment.number,
+            bytes: self.segment.bytes,
+        };
+        mark::write(&self.mark, synced)
+    }
+
+    /// Ends the last segment and begins another.
+    fn begin_next(&mut self) -> io::Result<()> {
+        self.sync()?;
+        let number = self.segment.number + 1;
+        let begun = begin(
+            &self.directory,
+            self.fsync,
+            number,
+            self.sequence,
+            &self.head,
+        )?;
+        self.full.push_back(self.segment);
+        (self.file, self.segment, self.sequence) = begun;
+        self.file_bytes = self.segment.bytes;
+        Ok(())
     }
 
     /// Deletes segments that hold nothing but purged entries.
@@ -115,18 +176,8 @@ impl DiskEngine {
 
 impl Engine for DiskEngine {
     fn write(&mut self, changes: &[Change]) -> io::Result<()> {
-        if self.segment.bytes >= SEGMENT_BYTES {
-            self.sync()?;
-            let number = self.segment.number + 1;
-            let begun = begin(
-                &self.directory,
-                self.fsync,
-                number,
-                self.sequence,
-                &self.head,
-            )?;
-            self.full.push_back(self.segment);
-            (self.file, self.segment, self.sequence) = begun;
+        if self.segment.bytes >= SEGMENT_BYTES || self.segment.version < frame::VERSION {
+            self.begin_next()?;
         }
         let (mut head, mut segment) = (self.head.clone(), self.segment);
         for change in changes {
@@ -137,25 +188,21 @@ impl Engine for DiskEngine {
         self.buffer.shrink_to(BUFFER_BYTES);
         let steps: Vec<frame::Step> = changes.iter().map(Into::into).collect();
         frame::push(&mut self.buffer, self.sequence, &steps);
-        if let Err(error) = self.file.write_all(&self.buffer) {
+        if let Err(error) = self.file.write_all_at(&self.buffer, segment.bytes) {
             self.take_back()?;
             return Err(error);
         }
         segment.bytes += self.buffer.len() as u64;
         (self.head, self.segment) = (head, segment);
         self.sequence += 1;
-        Ok(())
+        self.write_zeros_ahead()
     }
 
     fn sync(&mut self) -> io::Result<()> {
         if self.fsync == Fsync::Durable {
             self.file.sync_data()?;
         }
-        let synced = Synced {
-            segment: self.segment.number,
-            bytes: self.segment.bytes,
-        };
-        mark::write(&self.mark, synced)?;
+        self.note_synced()?;
         self.delete_purged();
         Ok(())
     }
@@ -197,13 +244,8 @@ fn begin(
 ) -> io::Result<(File, Segment, u64)> {
     let mut bytes = frame::header().to_vec();
     frame::push(&mut bytes, sequence, &head.steps());
-    // Each write goes to the end, also after a part of one was taken back.
-    let mut file = OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(path_of(directory, number))?;
-    // What is there was about to begin when a crash came.
-    file.set_len(0)?;
+    // A file that is there was about to begin when a crash came.
+    let mut file = File::create(path_of(directory, number))?;
     file.write_all(&bytes)?;
     if fsync == Fsync::Durable {
         file.sync_data()?;
@@ -211,6 +253,7 @@ fn begin(
     }
     let segment = Segment {
         number,
+        version: frame::VERSION,
         bytes: bytes.len() as u64,
         highest: None,
     };

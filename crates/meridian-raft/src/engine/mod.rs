@@ -86,6 +86,12 @@ impl Stored {
     }
 }
 
+/// Whether a write failed for lack of room, so that it may be tried again.
+pub(crate) fn is_full(error: &io::Error) -> bool {
+    use io::ErrorKind::{QuotaExceeded, StorageFull};
+    matches!(error.kind(), StorageFull | QuotaExceeded)
+}
+
 /// A place to keep [`Stored`].
 pub(crate) trait Engine: Send + 'static {
     /// Writes all the changes or none. They survive a power cut only after [`sync`](Engine::sync).

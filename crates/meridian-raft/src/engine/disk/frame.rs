@@ -2,16 +2,19 @@
 //!
 //! Header: `mlog`, the version, and a checksum of both. Frame: length of the payload, checksum,
 //! number of the frame, payload. All numbers are little-endian; frames are numbered through all
-//! segments of a log.
+//! segments of a log. Zeros may follow the last frame of the last segment.
 
 use std::io;
 
 use serde::{Deserialize, Serialize};
 
 use super::super::Change;
-use crate::record::{Ballot, Position, Record, VERSION, checksum, corrupt, decode};
+use crate::record::{Ballot, Position, Record, checksum, corrupt, decode};
 
 const MAGIC: &[u8; 4] = b"mlog";
+/// The version that is written. It may hold members with addresses, which a reader of version 1
+/// would take for corruption.
+pub(super) const VERSION: u32 = 2;
 /// Length of a segment's header.
 pub(super) const HEADER_BYTES: usize = 12;
 /// Length of what precedes a frame's payload.
@@ -57,28 +60,28 @@ impl From<&Change> for Step {
 pub(super) fn header() -> [u8; HEADER_BYTES] {
     let mut header = [0; HEADER_BYTES];
     header[..4].copy_from_slice(MAGIC);
-    header[4..8].copy_from_slice(&u32::from(VERSION).to_le_bytes());
+    header[4..8].copy_from_slice(&VERSION.to_le_bytes());
     let checksum = crc32fast::hash(&header[..8]);
     header[8..].copy_from_slice(&checksum.to_le_bytes());
     header
 }
 
-/// Reads a header: whether it is whole. A whole one of another version is an error that names it.
-pub(super) fn check_header(segment: &[u8]) -> io::Result<bool> {
+/// The version in a header, if that is whole. An unknown version is an error that names it.
+pub(super) fn read_header(segment: &[u8]) -> io::Result<Option<u32>> {
     let Some(found) = segment.first_chunk::<HEADER_BYTES>() else {
-        return Ok(false);
+        return Ok(None);
     };
-    if *found == header() {
-        return Ok(true);
-    }
     let checksum = crc32fast::hash(&found[..8]).to_le_bytes();
     if found[..4] != *MAGIC || found[8..] != checksum {
-        return Ok(false);
+        return Ok(None);
     }
     let version = number(&found[4..]);
+    if (1..=VERSION).contains(&version) {
+        return Ok(Some(version));
+    }
     Err(io::Error::new(
         io::ErrorKind::Unsupported,
-        format!("the log has format {version}, but this release reads format {VERSION}"),
+        format!("the log has format {version}, but this release reads formats 1 to {VERSION}"),
     ))
 }
 

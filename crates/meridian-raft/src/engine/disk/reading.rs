@@ -9,7 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::super::{Change, Stored};
-use super::frame::{Frame, HEADER_BYTES, Life, Step, check_header, has_later_frame, into_change};
+use super::frame::{Frame, HEADER_BYTES, Life, Step, has_later_frame, into_change, read_header};
 use super::mark::Synced;
 use crate::record::corrupt;
 
@@ -84,6 +84,8 @@ impl Head {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Segment {
     pub(super) number: u64,
+    /// Version of its format.
+    pub(super) version: u32,
     /// Length of its frames with its header.
     pub(super) bytes: u64,
     /// The greatest index of all entries ever written to it.
@@ -180,13 +182,15 @@ impl Found {
         synced: Option<Synced>,
     ) -> io::Result<()> {
         let bytes = std::fs::read(path_of(directory, number))?;
+        let version = read_header(&bytes)?;
         let mut segment = Segment {
             number,
+            version: version.unwrap_or_default(),
             bytes: 0,
             highest: None,
         };
         let mut end = 0;
-        if check_header(&bytes)? {
+        if version.is_some() {
             end = HEADER_BYTES;
             while let Some(frame) = Frame::first_of(&bytes[end..]) {
                 let is_first = end == HEADER_BYTES;

@@ -86,7 +86,8 @@ fn a_part_of_a_batch_that_was_taken_back_leaves_no_gap() {
     let directory = tempfile::tempdir().unwrap();
     let (mut disk, _) = open(directory.path());
     write(&mut disk, &[append(0..2, 10)]);
-    disk.file.write_all(b"a part").unwrap();
+    let end = disk.segment.bytes;
+    disk.file.write_all_at(b"a part", end).unwrap();
     disk.take_back().unwrap();
     write(&mut disk, &[append(2..4, 10)]);
     drop(disk);
@@ -133,13 +134,18 @@ fn an_unknown_format_and_a_strangers_log_are_refused() {
     fs::write(path, segment).unwrap();
     assert_eq!(
         refused(1),
-        "the log has format 9, but this release reads format 1"
+        "the log has format 9, but this release reads formats 1 to 2"
     );
 }
 
-/// The bytes may never change while the version is 1: disks hold them.
+/// The frames of a short log, and its mark. They are the same in versions 1 and 2.
+const FRAMES: &str = "100000007b17b1a7000000000000000003000107070707070707070002000600\
+                      10000000a33234ab010000000000000003010302000301010100010200000601";
+const MARK: &str = "01000000000000004c00000000000000660de13c";
+
+/// The bytes may never change while the version is 2: disks hold them.
 #[test]
-fn a_log_has_the_bytes_of_version_1() {
+fn a_log_has_the_bytes_of_version_2() {
     let directory = tempfile::tempdir().unwrap();
     let head = Head::new(1, [7; 8]);
     begin(directory.path(), Fsync::ProcessCrash, 1, 0, &head).unwrap();
@@ -150,12 +156,47 @@ fn a_log_has_the_bytes_of_version_1() {
         &[vote, append(0..1, 2), Change::CatchingUp(true)],
     );
     let hex = |name| hex(&fs::read(directory.path().join(name)).unwrap());
-    let header = "6d6c6f6701000000253dd608";
-    let first = "100000007b17b1a700000000000000000300010707070707070707000200060010000000";
-    let second = "a33234ab010000000000000003010302000301010100010200000601";
-    assert_eq!(hex("0000000001.log"), format!("{header}{first}{second}"));
-    let mark = "01000000000000004c00000000000000660de13c";
-    assert_eq!(hex("synced"), mark);
+    let (header, zeros) = ("6d6c6f6702000000cb92631a", "00".repeat(38));
+    assert_eq!(hex("0000000001.log"), format!("{header}{FRAMES}{zeros}"));
+    assert_eq!(hex("synced"), MARK);
+}
+
+#[test]
+fn a_log_of_version_1_is_read_and_goes_on_in_a_new_segment() {
+    let directory = tempfile::tempdir().unwrap();
+    let old = unhex(&format!("6d6c6f6701000000253dd608{FRAMES}"));
+    fs::write(path_of(directory.path(), 1), &old).unwrap();
+    fs::write(directory.path().join(mark::NAME), unhex(MARK)).unwrap();
+    let (mut engine, stored) = open(directory.path());
+    assert_eq!(stored.vote, Some(Vote::new(3, 2)));
+    write(&mut engine, &[append(1..2, 2)]);
+    drop(engine);
+
+    assert_eq!(fs::read(path_of(directory.path(), 1)).unwrap(), old);
+    let new = fs::read(path_of(directory.path(), 2)).unwrap();
+    assert!(new.starts_with(&frame::header()));
+    let entries = open(directory.path()).1.entries;
+    assert_eq!(entries, [data(0, vec![0; 2]), data(1, vec![1; 2])]);
+}
+
+#[test]
+fn most_batches_leave_the_length_of_the_file_as_it_is() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut engine, _) = open(directory.path());
+    let mut lengths = Vec::new();
+    for index in 0..50 {
+        write(&mut engine, &[append(index..index + 1, 10)]);
+        lengths.push(engine.file.metadata().unwrap().len());
+    }
+    lengths.dedup();
+    assert!(lengths.len() <= 10, "{lengths:?}");
+    drop(engine);
+    assert_eq!(open(directory.path()).1.entries.len(), 50);
+}
+
+fn unhex(text: &str) -> Vec<u8> {
+    let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).unwrap();
+    (0..text.len()).step_by(2).map(byte).collect()
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -257,9 +298,10 @@ fn an_end_that_a_crash_cut_short_is_no_damage() {
     write(&mut engine, &[append(3..6, 100)]);
     let safe = engine.segment.bytes as usize;
     write(&mut engine, &[append(6..9, 100)]);
+    let end = engine.segment.bytes as usize;
     drop(engine);
     let path = path_of(directory.path(), 1);
-    let bytes = fs::read(&path).unwrap();
+    let bytes = &fs::read(&path).unwrap()[..end];
     let begins = |changed: &[u8]| {
         fs::write(&path, changed).unwrap();
         fs::write(directory.path().join(mark::NAME), &mark).unwrap();
@@ -268,12 +310,17 @@ fn an_end_that_a_crash_cut_short_is_no_damage() {
     };
     for kept in safe..bytes.len() {
         assert_eq!(begins(&bytes[..kept]).unwrap(), 6);
-        let mut zeros = bytes.clone();
+        let mut zeros = bytes.to_vec();
         zeros[kept..].fill(0);
+        zeros.resize(end + 100, 0);
         assert_eq!(begins(&zeros).unwrap(), 6);
+        // Blocks that are overwritten reach the disk in any order.
+        let mut hole = bytes.to_vec();
+        hole[safe..=kept].fill(0);
+        assert_eq!(begins(&hole).unwrap(), 6);
     }
-    assert_eq!(begins(&bytes).unwrap(), 9);
-    let mut damaged = bytes.clone();
+    assert_eq!(begins(bytes).unwrap(), 9);
+    let mut damaged = bytes.to_vec();
     damaged[safe - 1] ^= 1;
     assert!(begins(&damaged).is_err());
 }

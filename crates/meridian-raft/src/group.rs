@@ -170,7 +170,7 @@ impl Node {
     /// Waits until the node's Raft core or disk fails for good and says why: only a new start
     /// helps, after [`stop`](Node::stop). `None` when the node is stopped while well.
     pub async fn failed(&self) -> Option<String> {
-        let mut status = self.status_watch();
+        let mut status = self.leader_watch();
         let failed = status.wait_for(|status| status.fatal.is_some()).await;
         failed.ok()?.fatal.clone()
     }

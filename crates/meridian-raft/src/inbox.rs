@@ -18,6 +18,7 @@ use crate::log_store::Log;
 use crate::node::Raft;
 use crate::record::{decode_versioned, encode_versioned};
 use crate::recovery::Recovery;
+use crate::router::Router;
 use crate::runtime::blocking;
 use crate::snapshot::{EncodedSnapshot, Image};
 use crate::types::{LogId, Types, Vote};
@@ -39,6 +40,7 @@ pub(crate) struct Inbox {
     pub(crate) writer: Writer,
     pub(crate) catch_up: Arc<CatchUp>,
     pub(crate) recovery: Arc<Recovery>,
+    pub(crate) router: Arc<Router>,
     /// The snapshot coming in; a leader sends one at a time.
     pub(crate) upload: Mutex<Option<Upload>>,
 }
@@ -59,6 +61,7 @@ impl Inbox {
             kind::PRE_VOTE => answer(self.vote(question(&payload)?, true).await?),
             kind::SNAPSHOT => answer(self.piece(question(&payload)?).await?),
             kind::TRANSFER => answer(self.transfer(question(&payload)?).await?),
+            kind::MEMBERS => answer(self.introduce(question(&payload)?)),
             kind::RECOVERY => {
                 question::<()>(&payload)?;
                 answer(self.known())

@@ -1,5 +1,7 @@
 //! openraft's network over the group's [`Transport`].
 
+mod commit_notices;
+
 use std::future::Future;
 use std::io;
 use std::pin::pin;
@@ -7,14 +9,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use futures::future::{Either, select};
+use futures::Stream;
+use futures::future::{BoxFuture, Either, select};
+use futures::stream::BoxStream;
 use openraft::errors::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
-use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::storage::Snapshot;
 use openraft::{RPCTypes, StorageError};
@@ -36,6 +40,7 @@ const PIECE_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
 const RESTARTS_MAX: u32 = 3;
 
 type SnapshotOf = openraft::type_config::alias::SnapshotOf<Types, Image>;
+type Answers<'a> = BoxStream<'a, Result<StreamAppendResult<Types>, RPCError<Types>>>;
 
 /// Makes a [`Peer`] for every other node.
 pub(crate) struct Peers {
@@ -49,7 +54,11 @@ pub(crate) struct Peers {
 impl RaftNetworkFactory<Types> for Peers {
     type Network = Peer;
 
-    async fn new_client(&mut self, target: NodeId, (): &()) -> Peer {
+    async fn new_client(
+        &mut self,
+        target: NodeId,
+        _: &<Types as openraft::RaftTypeConfig>::Node,
+    ) -> Peer {
         Peer {
             node_id: self.node_id,
             target,
@@ -178,6 +187,20 @@ impl RaftNetworkV2<Types> for Peer {
         Ok(appended.into())
     }
 
+    /// One append at a time, as messages may overtake each other. Entries that come meanwhile share
+    /// the next one.
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<Answers<'s>, RPCError<Types>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
+    {
+        // A request that is left out needs no answer: openraft takes an answer for all before it.
+        stream_append_sequential(self, commit_notices::coalesce(requests), option)
+    }
+
     async fn vote(
         &mut self,
         request: VoteRequest<Types>,
@@ -246,7 +269,6 @@ impl RaftNetworkV2<Types> for Peer {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use futures::future::BoxFuture;
 
     use super::*;
     use crate::record::tests::{data, id};
@@ -273,7 +295,7 @@ mod tests {
             append_timeout: Duration::from_secs(60),
             uploads: Arc::default(),
         };
-        let mut peer = peers.new_client(2, &()).await;
+        let mut peer = peers.new_client(2, &Default::default()).await;
         for (commit, is_sent) in [(id(1, 1, 8), true), (id(3, 2, 13), false)] {
             let request = AppendEntriesRequest {
                 vote: Vote::new_committed(1, 1),

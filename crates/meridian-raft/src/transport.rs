@@ -21,6 +21,26 @@ pub trait Transport: Send + Sync + 'static {
         payload: Bytes,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, TransportError>>;
+
+    /// The same to the address that the group has for `target`, instead of the configured one. The
+    /// receiver must refuse a message that is meant for another node: addresses get reused, and a
+    /// node that answered for two would count twice.
+    fn call_at<'a>(
+        &'a self,
+        target: NodeId,
+        _address: &'a str,
+        kind: u32,
+        payload: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        self.call(target, kind, payload, timeout)
+    }
+
+    /// Where [`call`](Transport::call) sends messages for `node`. A change of members writes this
+    /// into the log for each member that has no address there yet.
+    fn configured_address(&self, _node: NodeId) -> Option<String> {
+        None
+    }
 }
 
 /// Why a message got no answer.

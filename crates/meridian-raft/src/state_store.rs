@@ -5,12 +5,14 @@
 //! one process share the state: it is written by whoever is ahead, read once, and in memory once, as
 //! far as it does not change. Nobody depends on it: one thread writes, in the background, and whatever
 //! is missing, damaged or late comes from the log. sled wants one database for a process, for its I/O
-//! threads are one pool.
+//! threads are one pool. It is created with the first state: until then it would only cost memory.
 //!
 //! Layout: a tree for each group. A record's value is cut into pieces, because sled never syncs nor
 //! deletes longer ones. Key: length of the record's key, that key, number of the piece. Value:
 //! checksum of both, piece. The empty key has the [`Summary`]; while it is missing, the tree is being
 //! written.
+
+mod priority;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
@@ -23,6 +25,7 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
+pub(crate) use self::priority::at_low_priority;
 use crate::engine::disk::Life;
 use crate::machine::ReadState;
 use crate::record::{Covers, checksum, corrupt, decode_versioned, encode_versioned};
@@ -31,9 +34,11 @@ use crate::snapshot::Snapshot;
 
 /// Length of a piece, at most.
 const PIECE_BYTES: usize = 4000;
-/// What is written at once, about.
-const BATCH_BYTES: usize = 1024 * 1024;
-const CACHE_BYTES: u64 = 16 * 1024 * 1024;
+/// What is written at once, about. sled keeps several copies of it in memory.
+const BATCH_BYTES: usize = 128 * 1024;
+/// Enough for the pages of one batch. The state itself is in memory already, and is read from here
+/// only once.
+const CACHE_BYTES: u64 = 1024 * 1024;
 /// How long a starting node waits for its state before it goes back to its log.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How long the thread waits for one of before to close the database.
@@ -108,7 +113,7 @@ struct Summary {
 }
 
 impl StateStore {
-    /// Opens or creates the database in `directory`, in the background.
+    /// Uses the database in `directory`, in the background.
     ///
     /// # Errors
     /// No thread can be started.
@@ -177,6 +182,14 @@ impl StateStore {
 }
 
 fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
+    let mut jobs = jobs.iter().peekable();
+    // Where there is no database, nothing is to be loaded or forgotten. Who asks gets no answer.
+    let is_new = !directory.exists();
+    let needs_none = |job: &Job| is_new && !matches!(job, Job::Save { .. });
+    while jobs.next_if(needs_none).is_some() {}
+    if jobs.peek().is_none() {
+        return;
+    }
     let db = match open(directory) {
         Ok(db) => db,
         Err(error) => {
@@ -188,7 +201,7 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
         }
     };
     let mut trees: HashMap<String, Known> = HashMap::new();
-    while let Ok(job) = jobs.recv() {
+    for job in jobs {
         match job {
             Job::Load { tree, read, found } => {
                 let known = Arc::clone(trees.entry(tree.clone()).or_default());
@@ -215,7 +228,8 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
             } => {
                 let known = Arc::clone(trees.entry(tree.clone()).or_default());
                 let mut saved = lock(&known);
-                let result = save(&db, &tree, life, saved.take(), newer);
+                let earlier = saved.take();
+                let result = at_low_priority(|| save(&db, &tree, life, earlier, newer));
                 let _ = ended.send(result.map(|newer| *saved = Some(newer)));
             }
             Job::Forget { tree } => {

@@ -100,6 +100,16 @@ async fn the_state_saved_last_comes_back() {
     );
 }
 
+#[test]
+fn there_is_no_database_before_the_first_state() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("states");
+    let store = StateStore::open(&path).unwrap();
+    store.forget(TREE);
+    assert_eq!(loaded(&store, LIFE), None);
+    assert!(!path.exists());
+}
+
 #[tokio::test]
 #[allow(
     clippy::await_holding_lock,

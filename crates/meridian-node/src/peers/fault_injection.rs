@@ -91,18 +91,24 @@ pub struct FaultyTransport<T> {
     pub faults: ActiveFaults,
 }
 
-impl<T: Transport> Transport for FaultyTransport<T> {
-    fn call(
+impl<T: Transport> FaultyTransport<T> {
+    fn send(
         &self,
         target: NodeId,
+        address: Option<Arc<str>>,
         kind: u32,
         payload: Bytes,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
         let (inner, bytes) = (self.inner.clone(), payload.len() as u64);
         let send = move || -> BoxFuture<'static, Result<Bytes, TransportError>> {
-            let (inner, payload) = (inner.clone(), payload.clone());
-            Box::pin(async move { inner.call(target, kind, payload, timeout).await })
+            let (inner, address, payload) = (inner.clone(), address.clone(), payload.clone());
+            Box::pin(async move {
+                match &address {
+                    Some(address) => inner.call_at(target, address, kind, payload, timeout).await,
+                    None => inner.call(target, kind, payload, timeout).await,
+                }
+            })
         };
         Box::pin(async move {
             let from = node_name(&self.region, self.node);
@@ -115,5 +121,32 @@ impl<T: Transport> Transport for FaultyTransport<T> {
                 MessageFailure::OnTheWay => TransportError::Timeout,
             })
         })
+    }
+}
+
+impl<T: Transport> Transport for FaultyTransport<T> {
+    fn call(
+        &self,
+        target: NodeId,
+        kind: u32,
+        payload: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
+        self.send(target, None, kind, payload, timeout)
+    }
+
+    fn call_at<'a>(
+        &'a self,
+        target: NodeId,
+        address: &'a str,
+        kind: u32,
+        payload: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        self.send(target, Some(address.into()), kind, payload, timeout)
+    }
+
+    fn configured_address(&self, node: NodeId) -> Option<String> {
+        self.inner.configured_address(node)
     }
 }

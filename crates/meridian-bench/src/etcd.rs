@@ -1,6 +1,5 @@
 //! Three etcd nodes on loopback, to set durable writes against.
 
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -12,6 +11,7 @@ use tokio::process::{Child, Command};
 
 use crate::grpc::{Unary, connect};
 use crate::load::Client;
+use crate::nodes::{Addresses, free_addresses};
 
 /// What to do where there is no etcd.
 pub const HOW_TO_INSTALL: &str = "no `etcd` in PATH; on Debian: apt-get install etcd-server";
@@ -19,7 +19,7 @@ pub const HOW_TO_INSTALL: &str = "no `etcd` in PATH; on Debian: apt-get install 
 const PUT: &str = "/etcdserverpb.KV/Put";
 const STATUS: &str = "/etcdserverpb.Maintenance/Status";
 
-/// Bytes of a value: a small write, as an alias is one.
+/// Bytes of a value: about as long as the log entry of a new key.
 const VALUE_BYTES: usize = 256;
 
 /// How long three nodes may take to agree on a leader.
@@ -29,13 +29,6 @@ const LEADER_WITHIN: Duration = Duration::from_secs(30);
 pub struct Etcd {
     nodes: Vec<Child>,
     leader_address: String,
-}
-
-/// One node's addresses for clients and for its peers.
-struct Place {
-    name: String,
-    client: String,
-    peer: String,
 }
 
 /// `etcdserverpb.PutRequest`, as far as it is needed.
@@ -70,14 +63,13 @@ impl Etcd {
     /// # Errors
     /// The nodes do not find a leader.
     pub async fn start(directory: &Path) -> anyhow::Result<Option<Etcd>> {
-        let places = places()?;
-        let peers = places
-            .iter()
-            .map(|place| format!("{}=http://{}", place.name, place.peer));
+        let places = free_addresses()?;
+        let named = || (1..).map(|id| format!("etcd-{id}")).zip(&places);
+        let peers = named().map(|(name, place)| format!("{name}=http://{}", place.peer));
         let peers = peers.collect::<Vec<_>>().join(",");
         let mut nodes = Vec::new();
-        for place in &places {
-            match spawn(place, &peers, directory) {
+        for (name, place) in named() {
+            match spawn(&name, place, &peers, directory) {
                 Ok(node) => nodes.push(node),
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
                 Err(error) => return Err(error).context("starting etcd"),
@@ -100,7 +92,7 @@ impl Etcd {
             let unary = Unary::new(connect(&self.leader_address).await?, PUT);
             clients.push(Put {
                 unary,
-                client,
+                client: format!("{count}-{client}"),
                 next: 0,
             });
         }
@@ -116,14 +108,14 @@ impl Etcd {
 /// A client that puts one new key after the other.
 pub struct Put {
     unary: Unary,
-    client: usize,
+    client: String,
     next: u64,
 }
 
 impl Client for Put {
     async fn call(&mut self) -> anyhow::Result<()> {
         self.next += 1;
-        let key = format!("alias/bench-{}-{}", self.client, self.next);
+        let key = format!("key/{}-{}", self.client, self.next);
         let value = Bytes::from_static(&[b'v'; VALUE_BYTES]);
         let put = PutRequest {
             key: key.into(),
@@ -136,32 +128,15 @@ impl Client for Put {
     }
 }
 
-/// Free ports; etcd has to be told them before it starts.
-fn places() -> anyhow::Result<Vec<Place>> {
-    let listeners: Vec<TcpListener> = (0..6)
-        .map(|_| TcpListener::bind("127.0.0.1:0"))
-        .collect::<Result<_, _>>()?;
-    let address = |at: usize| anyhow::Ok(listeners[at].local_addr()?.to_string());
-    let place = |at: usize| {
-        let name = format!("node-{}", at + 1);
-        anyhow::Ok(Place {
-            name,
-            client: address(at)?,
-            peer: address(at + 3)?,
-        })
-    };
-    (0..3).map(place).collect()
-}
-
-fn spawn(place: &Place, peers: &str, directory: &Path) -> std::io::Result<Child> {
+fn spawn(name: &str, place: &Addresses, peers: &str, directory: &Path) -> std::io::Result<Child> {
     let (client, peer) = (
         format!("http://{}", place.client),
         format!("http://{}", place.peer),
     );
     Command::new("etcd")
-        .args(["--name", &place.name])
+        .args(["--name", name])
         .arg("--data-dir")
-        .arg(directory.join(&place.name))
+        .arg(directory.join(name))
         .args([
             "--listen-client-urls",
             &client,
@@ -184,7 +159,7 @@ fn spawn(place: &Place, peers: &str, directory: &Path) -> std::io::Result<Child>
 }
 
 /// Waits for the nodes to agree on a leader and gives its address.
-async fn leader(places: &[Place]) -> anyhow::Result<String> {
+async fn leader(places: &[Addresses]) -> anyhow::Result<String> {
     let until = Instant::now() + LEADER_WITHIN;
     while Instant::now() < until {
         for place in places {

@@ -6,10 +6,12 @@ use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use zeroize::Zeroizing;
 
 use crate::CertificateError;
+use crate::expiry::not_after;
 use crate::nodes::ANY_NODE;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -77,6 +79,11 @@ impl Authority {
     /// What clients have to trust, as PEM.
     pub fn certificate(&self) -> &str {
         &self.certificate
+    }
+
+    /// When its certificate expires, in seconds since the Unix epoch.
+    pub(crate) fn not_after(&self) -> Option<i64> {
+        not_after(&CertificateDer::from_pem_slice(self.certificate.as_bytes()).ok()?)
     }
 
     /// The certificate and the key of the authority. Whoever has it can pretend to be any server to

@@ -8,11 +8,14 @@
 //! certificate with the node's own name ([`NodeTls`]).
 
 mod authority;
+mod expiry;
 mod nodes;
 mod release;
+mod reloading;
 mod server;
 
 pub use authority::Authority;
+pub use expiry::Expiry;
 pub use nodes::NodeTls;
 pub use server::ServerTls;
 

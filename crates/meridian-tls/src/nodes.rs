@@ -2,9 +2,8 @@
 //! cluster's authority, which names the node.
 
 use std::io;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::SystemTime;
+use std::path::Path;
+use std::sync::Arc;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::rustls::crypto::aws_lc_rs;
@@ -16,22 +15,20 @@ use tokio_rustls::rustls::{ClientConfig, CommonState, RootCertStore, ServerConfi
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 use zeroize::Zeroizing;
 
-use crate::CertificateError;
 use crate::release::{self, RELEASE};
+use crate::reloading::Reloading;
+use crate::{CertificateError, Expiry};
 
 /// A name that every node's certificate has beside that of the node.
 pub(crate) const ANY_NODE: &str = "node.meridian";
 
 /// See the module. It reads its file again when that has changed, so that a certificate can be
 /// renewed under a running node.
-pub struct NodeTls {
-    file: Option<PathBuf>,
-    read: Mutex<Arc<Files>>,
-}
+pub struct NodeTls(Reloading<Files>);
 
 /// What the file held.
 struct Files {
-    written: Option<SystemTime>,
+    expiry: Expiry,
     name: String,
     release: &'static str,
     server: Arc<ServerConfig>,
@@ -45,10 +42,8 @@ impl NodeTls {
     /// # Errors
     /// The file cannot be read, or holds something else.
     pub fn read(file: &Path) -> Result<NodeTls, CertificateError> {
-        Ok(NodeTls {
-            read: Mutex::new(Arc::new(Files::read(file)?)),
-            file: Some(file.to_owned()),
-        })
+        let file = file.to_owned();
+        Reloading::new(vec![file.clone()], move || Files::read(&file)).map(NodeTls)
     }
 
     /// The same from the text of such a file.
@@ -56,15 +51,18 @@ impl NodeTls {
     /// # Errors
     /// The text is something else.
     pub fn from_pem(pem: &Zeroizing<String>) -> Result<NodeTls, CertificateError> {
-        Ok(NodeTls {
-            read: Mutex::new(Arc::new(Files::parse(pem.as_bytes(), RELEASE)?)),
-            file: None,
-        })
+        let files = Files::parse(pem.as_bytes(), RELEASE)?;
+        Ok(NodeTls(Reloading::fixed(files)))
     }
 
     /// The name of the node that the certificate is for.
     pub fn name(&self) -> String {
-        self.current().name.clone()
+        self.0.current().name.clone()
+    }
+
+    /// When the certificate for new connections expires, and its authority.
+    pub fn expiry(&self) -> Expiry {
+        self.0.current().expiry
     }
 
     /// Agrees with a node that calls, and says which one it is.
@@ -75,7 +73,7 @@ impl NodeTls {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let files = self.current();
+        let files = self.0.current();
         let accepted = TlsAcceptor::from(files.server.clone()).accept(stream).await;
         let mut stream = accepted.map_err(release::explain)?;
         let protocol = stream.get_ref().1.alpn_protocol().map(<[u8]>::to_vec);
@@ -92,7 +90,7 @@ impl NodeTls {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let files = self.current();
+        let files = self.0.current();
         let connector = TlsConnector::from(files.client.clone());
         let any_node = ServerName::try_from(ANY_NODE).expect("it is a host name");
         let connected = connector.connect(any_node, stream).await;
@@ -102,26 +100,13 @@ impl NodeTls {
         let name = peer_name(stream.get_ref().1)?;
         Ok((stream, name))
     }
-
-    fn current(&self) -> Arc<Files> {
-        let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(file) = &self.file
-            && written(file) != read.written
-            && let Ok(new) = Files::read(file)
-        {
-            *read = Arc::new(new);
-        }
-        read.clone()
-    }
 }
 
 impl Files {
     fn read(file: &Path) -> Result<Files, CertificateError> {
-        let written = written(file);
         let pem = std::fs::read(file).map(Zeroizing::new);
         let pem = pem.map_err(|error| CertificateError::Unusable(error.to_string()))?;
-        let files = Files::parse(&pem, RELEASE)?;
-        Ok(Files { written, ..files })
+        Files::parse(&pem, RELEASE)
     }
 
     fn parse(pem: &[u8], release: &'static str) -> Result<Files, CertificateError> {
@@ -131,6 +116,7 @@ impl Files {
         if certificates.len() < 2 {
             return Err(unusable("node certificate followed by a CA certificate"));
         }
+        let expiry = Expiry::of_chain(&certificates);
         let mut trusted = RootCertStore::empty();
         for authority in certificates.drain(1..) {
             trusted.add(authority)?;
@@ -155,17 +141,13 @@ impl Files {
         server.alpn_protocols = release::protocols(release);
         client.alpn_protocols = release::protocols(release);
         Ok(Files {
-            written: None,
+            expiry,
             name,
             release,
             server: Arc::new(server),
             client: Arc::new(client),
         })
     }
-}
-
-fn written(file: &Path) -> Option<SystemTime> {
-    std::fs::metadata(file).ok()?.modified().ok()
 }
 
 fn peer_name(connection: &CommonState) -> io::Result<String> {
@@ -182,6 +164,8 @@ fn node_name(certificate: &CertificateDer<'_>) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::SystemTime;
+
     use super::*;
     use crate::Authority;
 
@@ -244,10 +228,7 @@ mod tests {
         let authority = Authority::create().unwrap();
         let pem = authority.issue_for_node("node-1.us-east-1").unwrap();
         let ours = NodeTls::from_pem(&pem).unwrap();
-        let node = |files| NodeTls {
-            file: None,
-            read: Mutex::new(Arc::new(files)),
-        };
+        let node = |files| NodeTls(Reloading::fixed(files));
         let says = |met: &io::Result<String>, release: &str| {
             let error = met.as_ref().unwrap_err().to_string();
             assert!(
@@ -291,7 +272,7 @@ mod tests {
         let renewed = new.issue_for_node("node-1.us-east-1").unwrap();
         // The new file may be as old as the first, as far as the file system can tell.
         let later = SystemTime::now() + std::time::Duration::from_secs(1);
-        let path = caller.file.as_ref().unwrap();
+        let path = &directory.path().join("node-1.us-east-1");
         std::fs::write(path, renewed.as_bytes()).unwrap();
         let file = std::fs::File::options().write(true).open(path);
         file.unwrap().set_modified(later).unwrap();

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 use std::net::IpAddr;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -15,7 +16,8 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::server::Acceptor;
 use tokio_rustls::server::TlsStream;
 
-use crate::{Authority, CertificateError};
+use crate::reloading::Reloading;
+use crate::{Authority, CertificateError, Expiry};
 
 /// How long a client may take to agree on an encryption.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
@@ -29,12 +31,20 @@ pub struct ServerTls(Arc<Certificates>);
 
 enum Certificates {
     /// One for everybody.
-    Own(Arc<ServerConfig>),
+    Own(Served),
+    /// Whatever some files hold at the moment.
+    Files(Reloading<ServerTls>),
     /// One for each name that a client asks for.
     Issued {
         authority: Box<Authority>,
-        by_name: Mutex<HashMap<String, Arc<ServerConfig>>>,
+        by_name: Mutex<HashMap<String, Served>>,
     },
+}
+
+/// A certificate that is ready for connections.
+struct Served {
+    config: Arc<ServerConfig>,
+    expiry: Expiry,
 }
 
 impl ServerTls {
@@ -62,7 +72,36 @@ impl ServerTls {
             return Err(unusable("PEM certificate"));
         }
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| unusable("PEM private key"))?;
-        Ok(ServerTls(Arc::new(Certificates::Own(config(chain, key)?))))
+        Ok(ServerTls(Arc::new(Certificates::Own(served(chain, key)?))))
+    }
+
+    /// Calls `read` now, and again when one of the files has changed. If a later call fails, the
+    /// earlier certificate stays in use.
+    ///
+    /// # Errors
+    /// The first call fails.
+    pub fn reloading<E: 'static>(
+        files: Vec<PathBuf>,
+        read: impl Fn() -> Result<ServerTls, E> + Send + Sync + 'static,
+    ) -> Result<ServerTls, E> {
+        let files = Reloading::new(files, read)?;
+        Ok(ServerTls(Arc::new(Certificates::Files(files))))
+    }
+
+    /// When the first of the certificates for new connections expires, and its authority.
+    pub fn expiry(&self) -> Expiry {
+        match &*self.0 {
+            Certificates::Own(served) => served.expiry,
+            Certificates::Files(files) => files.current().expiry(),
+            Certificates::Issued { authority, by_name } => {
+                let by_name = by_name.lock().unwrap_or_else(PoisonError::into_inner);
+                let issued = by_name.values().filter_map(|it| it.expiry.certificate);
+                Expiry {
+                    certificate: issued.min(),
+                    authority: authority.not_after(),
+                }
+            }
+        }
     }
 
     /// Agrees with a client on an encryption. A client that names no host has reached `address`.
@@ -86,35 +125,39 @@ impl ServerTls {
 
     fn config_for(&self, name: &str) -> Result<Arc<ServerConfig>, CertificateError> {
         let (authority, by_name) = match &*self.0 {
-            Certificates::Own(config) => return Ok(config.clone()),
+            Certificates::Own(served) => return Ok(served.config.clone()),
+            Certificates::Files(files) => return files.current().config_for(name),
             Certificates::Issued { authority, by_name } => (authority, by_name),
         };
         let mut by_name = by_name.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(config) = by_name.get(name) {
-            return Ok(config.clone());
+        if let Some(served) = by_name.get(name) {
+            return Ok(served.config.clone());
         }
         let (certificate, key) = authority.issue(name)?;
-        let config = config(vec![certificate], key)?;
+        let served = served(vec![certificate], key)?;
+        let config = served.config.clone();
         if by_name.len() >= NAMES_MAX {
             by_name.clear();
         }
-        by_name.insert(name.to_owned(), config.clone());
+        by_name.insert(name.to_owned(), served);
         Ok(config)
     }
 }
 
 /// Of both versions of HTTP the client may choose.
-fn config(
+fn served(
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
-) -> Result<Arc<ServerConfig>, CertificateError> {
+) -> Result<Served, CertificateError> {
+    let expiry = Expiry::of_chain(&chain);
     let builder = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
     let mut config = builder
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(chain, key)?;
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    Ok(Arc::new(config))
+    let config = Arc::new(config);
+    Ok(Served { config, expiry })
 }
 
 #[cfg(test)]
@@ -163,6 +206,17 @@ mod tests {
         let refused = call(&server, another.certificate(), "localhost").await;
         let why = refused.unwrap_err().to_string();
         assert!(why.contains("invalid peer certificate"), "{why}");
+    }
+
+    #[tokio::test]
+    async fn issued_certificates_expire_before_their_authority() {
+        let authority = Authority::create().unwrap();
+        let trusted = authority.certificate().to_owned();
+        let server = ServerTls::issued_by(authority);
+        assert_eq!(server.expiry().certificate, None);
+        call(&server, &trusted, "localhost").await.unwrap();
+        let expiry = server.expiry();
+        assert!(expiry.certificate.unwrap() < expiry.authority.unwrap());
     }
 
     #[test]

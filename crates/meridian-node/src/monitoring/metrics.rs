@@ -14,6 +14,7 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
 use crate::faults::active_faults::ActiveFaults;
+use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::request_metrics::RequestMetrics;
 use crate::serving::wrapping_keys::WrappingKeys;
 use crate::state::raft_node::RaftNode;
@@ -61,6 +62,12 @@ impl Metrics {
             node: Arc::downgrade(node),
             answered_early,
         });
+    }
+
+    /// Adds the certificates of the process. Call it once.
+    pub fn watch_certificates(&self, certificates: CertificateMetrics) {
+        let mut registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
+        registry.register_collector(Box::new(certificates));
     }
 
     /// Starts the counts of requests at zero again, as a restart would.

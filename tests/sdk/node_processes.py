@@ -1,0 +1,106 @@
+"""A cluster of `meridian node` processes, of any size."""
+
+from __future__ import annotations
+
+import os
+import socket
+import subprocess
+from contextlib import ExitStack
+from pathlib import Path
+
+from calls import eventually
+from cluster import CALL_S, Cluster, binary
+
+
+def meridian(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([binary(), *arguments], capture_output=True, text=True, timeout=CALL_S)
+
+
+def create_secrets(directory: Path, *regions: str) -> Path:
+    created = meridian("secrets", "create", "--dir", directory, "--regions", ",".join(regions))
+    assert created.returncode == 0, created.stderr
+    return directory
+
+
+class NodeProcesses(Cluster):
+    """Clients use the cluster endpoint of the first region's first node."""
+
+    def __init__(self, directory: Path, sizes: dict[str, int], secrets: Path, settings: str = ""):
+        super().__init__(directory, tuple(sizes), nodes_per_region=0)
+        directory.mkdir(exist_ok=True)
+        self.secrets = secrets
+        self.nodes = [(region, id + 1) for region, size in sizes.items() for id in range(size)]
+        self.processes: dict[tuple[str, int], subprocess.Popen[bytes]] = {}
+        # Bound but not listening: no other test is given these ports, and nodes can still use them.
+        self._reserved = ExitStack()
+        self.port = self._reserve_port()
+        self._ports = {it: (self._reserve_port(), self._reserve_port()) for it in self.nodes}
+        peers = (
+            f'[[regions.{region}]]\nid = {id}\naddress = "127.0.0.1:{ports[1]}"\n'
+            for (region, id), ports in self._ports.items()
+        )
+        self.config = directory / "node.toml"
+        # For nodes that do not use the shared file.
+        self.own_configs: dict[tuple[str, int], Path] = {}
+        shared = f'allow_chaos = true\nfsync = "process-crash"\n{settings}\n'
+        self.config.write_text(shared + "".join(peers))
+
+    def _reserve_port(self) -> int:
+        reserved = self._reserved.enter_context(socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        return reserved.getsockname()[1]
+
+    def peer_port(self, region: str, id: int) -> int:
+        return self._ports[region, id][1]
+
+    def data_dir(self, region: str, id: int) -> Path:
+        return self._directory / f"{region}-{id}"
+
+    def flags_of_node(self, region: str, id: int) -> list[str | Path]:
+        clients, peers = self._ports[region, id]
+        return [
+            *("--config", self.own_configs.get((region, id), self.config)),
+            *("--region", region, "--node-id", str(id)),
+            *("--listen", f"127.0.0.1:{clients}", "--peer-listen", f"127.0.0.1:{peers}"),
+            *("--data-dir", self.data_dir(region, id)),
+            *("--cluster-secret-file", self.secrets / "cluster.key"),
+            *("--root-key-file", self.secrets / f"{region}.key"),
+            *(("--front-door", self.address) if (region, id) == self.nodes[0] else ()),
+        ]
+
+    def start_node(self, region: str, id: int) -> None:
+        command = [binary(), "node", *self.flags_of_node(region, id)]
+        with self._log.open("ab") as log:
+            self.processes[region, id] = subprocess.Popen(
+                command, env=os.environ | {"NO_COLOR": "1"}, stdout=log, stderr=log
+            )
+
+    def kill_node(self, region: str, id: int) -> None:
+        process = self.processes.pop((region, id))
+        process.kill()
+        process.wait()
+
+    def start(self) -> None:
+        for node in self.nodes:
+            self.start_node(*node)
+        self.wait_until_healthy()
+
+    def wait_until_healthy(self) -> None:
+        def status() -> int | None:
+            assert all(it.poll() is None for it in self.processes.values()), self.log()
+            try:
+                return self.get("/health")[0]
+            except ConnectionError:
+                return None
+
+        eventually(status, 200)
+
+    def stop(self) -> None:
+        for node in list(self.processes):
+            self.kill_node(*node)
+        self._reserved.close()
+
+    def log(self) -> str:
+        """What all nodes have printed."""
+        return self._log.read_text()

@@ -278,7 +278,7 @@ def test_a_cluster_of_node_processes_refuses(tmp_path):
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE) as node:
         try:
             assert b"serves clients" in node.stdout.readline()
-            for route in ("POST /reset", "POST /snapshot", "GET /convergence"):
+            for route in ("POST /reset", "GET /convergence"):
                 status, body = cluster.http(*route.split())
                 assert status == 409 and "`meridian node`" in json.loads(body)["error"]
         finally:

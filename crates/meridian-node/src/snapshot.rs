@@ -1,7 +1,10 @@
-//! A snapshot of a whole cluster: the state of every region at one instant, and the secrets that
-//! open it if they are in no key file.
+//! A snapshot of a whole cluster: consistent states of all regions, and the secrets that
+//! open them if they are in no key file.
 
+mod collect;
+mod cut;
 mod file;
+pub mod offer;
 mod secrets;
 
 use std::path::{Path, PathBuf};

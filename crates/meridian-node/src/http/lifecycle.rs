@@ -1,4 +1,4 @@
-//! Routes of a cluster that runs in one process:
+//! Routes for a cluster as a whole. Only the snapshot works with one process per node.
 //!
 //! * `POST /reset`: `{"reset": true, "regions": ["us-east-1"]}`
 //! * `POST /snapshot`: the content of a snapshot file
@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::extract::State;
-use axum::http::{Uri, header};
+use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -20,13 +20,23 @@ use serde_json::{Value, json};
 use tonic::Status;
 
 use crate::admin::cluster_control::{ClusterControl, LifecycleSlot, ResetNotAllowed};
+use crate::peers::directory::Directory;
+use crate::snapshot::Snapshot;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub fn router(lifecycle: LifecycleSlot, others: Option<OtherServices>) -> Router {
+pub fn router(
+    lifecycle: LifecycleSlot,
+    others: Option<OtherServices>,
+    directory: Arc<Directory>,
+    is_enforced: bool,
+) -> Router {
     Router::new()
         .route("/reset", post(move |slot| reset(slot, others)))
-        .route("/snapshot", post(snapshot))
+        .route(
+            "/snapshot",
+            post(move |slot| snapshot(slot, directory, is_enforced)),
+        )
         .route("/convergence", get(convergence))
         .with_state(lifecycle)
 }
@@ -70,9 +80,18 @@ async fn reset(
     Ok(Json(answer))
 }
 
-async fn snapshot(State(slot): State<LifecycleSlot>) -> Result<Response, AdminError> {
-    let lifecycle = lifecycle(&slot, "save a snapshot")?;
-    let snapshot = lifecycle.snapshot().await.map_err(failed)?;
+async fn snapshot(
+    State(slot): State<LifecycleSlot>,
+    directory: Arc<Directory>,
+    is_enforced: bool,
+) -> Result<Response, AdminError> {
+    let snapshot = if directory.is_in_process() {
+        let lifecycle = lifecycle(&slot, "save a snapshot")?;
+        lifecycle.snapshot().await.map_err(failed)?
+    } else {
+        let collected = Snapshot::collect(&directory, is_enforced).await;
+        collected.map_err(|why| AdminError(StatusCode::SERVICE_UNAVAILABLE, format!("{why:#}")))?
+    };
     let bytes = tokio::task::spawn_blocking(move || snapshot.to_bytes()).await;
     let bytes = bytes.map_err(|error| failed(error.into()))?;
     let headers = [

@@ -14,9 +14,10 @@ use crate::audit::audit_service::AuditService;
 use crate::http::chaos::ChaosPages;
 use crate::http::emulator_backend::EmulatorBackend;
 use crate::http::events::EventStream;
+use crate::http::ready::Readiness;
 use crate::http::requests::RequestRoutes;
 use crate::http::status::StatusPages;
-use crate::http::{clock, console, lifecycle, replays};
+use crate::http::{clock, console, lifecycle, members, replays};
 use crate::monitoring::remote_events::RemoteEvents;
 use crate::monitoring::request_observer::RequestObserver;
 use crate::process::shared::Process;
@@ -58,8 +59,19 @@ impl Process {
         let audit = AuditService {
             log: self.audit.clone(),
         };
+        let readiness = Readiness {
+            directory: self.directory.clone(),
+            regions: self.regions.clone(),
+            seeding: self.seeding.clone(),
+            init_scripts: self.init_scripts.clone(),
+            region: match &scope {
+                Scope::Region(name) => name.parse().ok(),
+                Scope::Cluster => None,
+            },
+        };
         let mut pages_for_all = pages
             .for_monitoring()
+            .merge(readiness.router())
             .merge(emulators.for_monitoring())
             .merge(console::routes());
         let add_fault = {
@@ -74,7 +86,10 @@ impl Process {
             .merge(lifecycle::router(
                 self.lifecycle.clone(),
                 self.others.clone(),
+                self.directory.clone(),
+                self.access.is_enforced(),
             ))
+            .merge(members::router(self.directory.clone()))
             .merge(events.router())
             .merge(requests.router())
             .route("/meridian.v1.Chaos/AddFault", add_fault)

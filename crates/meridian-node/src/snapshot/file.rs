@@ -51,7 +51,8 @@ impl Snapshot {
 
     /// The content of its file.
     pub fn to_bytes(&self) -> Zeroizing<Vec<u8>> {
-        let records: Vec<Vec<u8>> = self.regions.iter().map(|it| records(&it.state)).collect();
+        let states = self.regions.iter().map(|it| encode_region(&it.state));
+        let records: Vec<Vec<u8>> = states.collect();
         let is_enforced = [u8::from(self.is_enforced)];
         let secret = self.cluster_secret.as_ref().map(ClusterSecret::as_bytes);
         let mut fields: Vec<&[u8]> = vec![&is_enforced, secret.map_or(&[], |it| it)];
@@ -93,7 +94,7 @@ impl Snapshot {
             let (&[root, cluster], []) = take_field(&mut body)?.as_chunks() else {
                 bail!(DAMAGED);
             };
-            let state = region(take_field(&mut body)?)?;
+            let state = decode_region(take_field(&mut body)?)?;
             let is_new = regions.iter().all(|it| it.state.name() != state.name());
             ensure!(is_new, DAMAGED);
             regions.push(SavedRegion {
@@ -143,7 +144,7 @@ fn checked_body(bytes: &[u8]) -> anyhow::Result<&[u8]> {
     Ok(body)
 }
 
-fn records(region: &Region) -> Vec<u8> {
+pub fn encode_region(region: &Region) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (key, value) in region.records() {
         push_field(&mut bytes, &key);
@@ -152,7 +153,7 @@ fn records(region: &Region) -> Vec<u8> {
     bytes
 }
 
-fn region(mut bytes: &[u8]) -> anyhow::Result<Region> {
+pub fn decode_region(mut bytes: &[u8]) -> anyhow::Result<Region> {
     let mut records = Vec::new();
     while !bytes.is_empty() {
         records.push((take_field(&mut bytes)?, take_field(&mut bytes)?));

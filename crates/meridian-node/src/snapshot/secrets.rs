@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use meridian_crypto::{ClusterSecret, RootKey};
+use meridian_crypto::{ClusterSecret, RootKey, Vault};
 use meridian_kms::RegionName;
 
 use crate::secrets::cluster_secrets::{ClusterSecrets, secrets_dir};
@@ -13,7 +13,7 @@ use crate::secrets::key_files::{
 use crate::snapshot::Snapshot;
 
 const NAME_KEY_FILES: &str =
-    "use --secrets-dir with the `secrets` directory in the saved cluster's data directory";
+    "use --secrets-dir with the saved cluster's key files, which `up` keeps in DATA_DIR/secrets";
 
 impl Snapshot {
     /// Adds the secrets of an ephemeral cluster. If that cluster started from a snapshot, the secrets
@@ -70,6 +70,57 @@ impl Snapshot {
             directory.display()
         );
         Ok(secrets)
+    }
+
+    /// The vault of one region, from a node's files for the cluster secret and the root key. A file
+    /// that does not exist is created, if the snapshot has its secret.
+    ///
+    /// # Errors
+    /// A file is missing, belongs to another cluster, or cannot be read or written.
+    pub(crate) fn open_key_files(
+        &self,
+        name: &RegionName,
+        (cluster_file, root_file): (&Path, &Path),
+    ) -> anyhow::Result<Vault> {
+        const REMEDY: &str = "use the key files of the cluster that was saved";
+        let region = self.regions.iter().find(|it| it.state.name() == name);
+        let region = region.with_context(|| format!("the snapshot has no region {name}"))?;
+        let missing = |file: &Path| format!("{} does not exist: {REMEDY}", file.display());
+        let cluster = match cluster_file.exists() {
+            true => read_cluster_secret(cluster_file)?,
+            false => {
+                let saved = self.cluster_secret.as_ref();
+                let saved = saved.and_then(|it| ClusterSecret::from_bytes(it.as_bytes()));
+                saved.with_context(|| missing(cluster_file))?
+            }
+        };
+        let root = match root_file.exists() {
+            true => read_root_key(root_file)?,
+            false => {
+                let saved = region.root_key.as_ref();
+                let saved = saved.and_then(|it| RootKey::from_bytes(it.as_bytes()));
+                saved.with_context(|| missing(root_file))?
+            }
+        };
+        let vault = Vault::new(name.as_str(), root, cluster);
+        let [root_check, cluster_check] = vault.check_values();
+        ensure!(
+            cluster_check == region.check_values[1],
+            "{} is not the cluster secret of the snapshot: {REMEDY}",
+            cluster_file.display()
+        );
+        ensure!(
+            root_check == region.check_values[0],
+            "{} is not the root key of {name} in the snapshot: {REMEDY}",
+            root_file.display()
+        );
+        if let Some(secret) = &self.cluster_secret {
+            create_key_file(cluster_file, secret.as_bytes())?;
+        }
+        if let Some(key) = &region.root_key {
+            create_key_file(root_file, key.as_bytes())?;
+        }
+        Ok(vault)
     }
 
     /// Each secret from the snapshot itself, or else from its key file.

@@ -1,14 +1,14 @@
-//! `meridian snapshot save`: writes the state of a running cluster to a file.
+//! `meridian snapshot`: writes the state of a running cluster to a file, and restores a node from it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use meridian_node::Snapshot;
+use meridian_node::{NodeConfig, NodeOverrides, Snapshot};
 use serde_json::json;
 
 use crate::cli::ClientArgs;
-use crate::console::Console;
+use crate::console::{Console, counted};
 
 #[derive(Args)]
 pub struct SnapshotArgs {
@@ -22,20 +22,58 @@ pub struct SnapshotArgs {
 enum SnapshotCommand {
     /// Save a consistent snapshot of all regions
     ///
-    /// The snapshot of an in-memory cluster includes the secrets that decrypt its key material.
+    /// It has every write that was acknowledged before the command began. The snapshot of an
+    /// in-memory `meridian up` includes the secrets that decrypt its key material; any other needs
+    /// the cluster's key files.
     Save {
         /// File to write; an existing file is replaced
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
+    /// Fill the empty data directory of a `meridian node` from a snapshot
+    ///
+    /// Takes the configuration and options of `meridian node`, and needs no running cluster. Restore
+    /// every node from the same file before you start any. The number of nodes and their addresses
+    /// may differ from the saved cluster, but the key files must be the same.
+    Restore {
+        /// File that `snapshot save` wrote
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+        /// The node's TOML configuration file
+        #[arg(long, env = "MERIDIAN_CONFIG", value_name = "FILE")]
+        config: PathBuf,
+        #[command(flatten)]
+        overrides: Box<NodeOverrides>,
+    },
 }
 
 pub async fn run(args: SnapshotArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let SnapshotCommand::Save { file } = args.command;
-    let bytes = args.client.connect().await?.post("/snapshot").await?;
+    match args.command {
+        SnapshotCommand::Save { file } => save(console, &args.client, &file).await,
+        SnapshotCommand::Restore {
+            file,
+            config,
+            overrides,
+        } => restore(console, &file, &NodeConfig::load(&config, *overrides)?),
+    }
+}
+
+fn restore(console: Console, file: &Path, config: &NodeConfig) -> anyhow::Result<()> {
+    let keys = Snapshot::read(file)?.restore_node(config)?;
+    let (region, node) = (&config.region, config.node_id);
+    console.say(format!(
+        "restored node {node} of {region} with {}",
+        counted(keys, "key")
+    ));
+    console.document(&json!({"region": region, "node_id": node, "keys": keys}));
+    Ok(())
+}
+
+async fn save(console: Console, client: &ClientArgs, file: &Path) -> anyhow::Result<()> {
+    let bytes = client.connect().await?.post("/snapshot").await?;
     let snapshot = Snapshot::from_bytes(&bytes).context("reading the cluster's snapshot")?;
-    snapshot.write(&file)?;
+    snapshot.write(file)?;
     let (regions, keys) = (snapshot.regions(), snapshot.key_count());
     let names: Vec<&str> = regions.iter().map(|it| it.as_str()).collect();
     let noun = if keys == 1 { "key" } else { "keys" };
@@ -48,7 +86,7 @@ pub async fn run(args: SnapshotArgs) -> anyhow::Result<()> {
         console.say("the file includes secrets: anyone who can read it can use its keys");
     }
     if snapshot.needs_key_files() {
-        console.say("to restore it, you need the key files in the cluster's `secrets` directory");
+        console.say("to restore it, you need the cluster's key files, which are not in it");
     }
     console.document(&json!({
         "file": file.display().to_string(),

@@ -27,6 +27,9 @@ pub async fn run(args: HealthArgs) -> anyhow::Result<()> {
     };
     let health = Cluster::connect_to(&endpoint, None).await?.health().await?;
     if health.status != "ok" && !args.live {
+        if let Some(message) = health.message {
+            bail!("unhealthy: {}: {message}", health.status);
+        }
         let regions = [health.regions_without_leader, health.regions_without_seed].concat();
         match regions.is_empty() {
             true => bail!("unhealthy: {}", health.status),

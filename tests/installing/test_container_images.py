@@ -13,7 +13,7 @@ def test_the_images_and_the_testcontainers_recipes(user, packages):
         unavailable("needs root on Linux, for podman in namespaces of its own")
     container_tools()
     [archive] = packages.glob("meridian-*.tar.gz")
-    command = f"'{ROOT}/tests/containers/run' -k 'test_images or test_recipes'"
+    command = f"'{ROOT}/tests/containers/run' -k 'test_images or test_recipes or test_kubernetes'"
     print(user.run(command, MERIDIAN_ARCHIVE=str(archive)))
 
 

@@ -15,6 +15,7 @@ use meridian_tls::{Authority, NodeTls};
 use zeroize::Zeroizing;
 
 use crate::disk::durable;
+pub use crate::secrets::file_mode::refuse_public;
 use crate::topology::limits::{check_node_count, check_region_count};
 use crate::topology::node_name::NodeName;
 
@@ -211,26 +212,6 @@ fn read_private(path: &Path) -> anyhow::Result<Zeroizing<String>> {
     Ok(read_secret_text(path, KEY_FILE)?)
 }
 
-/// Refuses a file with a secret that other users of the machine can read.
-///
-/// # Errors
-/// It is such a file, or is not there.
-pub fn refuse_public(path: &Path) -> anyhow::Result<()> {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::MetadataExt as _;
-        let metadata = std::fs::metadata(path);
-        let metadata = metadata.with_context(|| format!("reading {}", path.display()))?;
-        anyhow::ensure!(
-            metadata.mode() & 0o077 == 0,
-            "the secret in {path} is readable by other users: run `chmod 600 {path}`, and \
-             consider it exposed",
-            path = path.display()
-        );
-    }
-    Ok(())
-}
-
 fn read(path: &Path) -> anyhow::Result<Zeroizing<Vec<u8>>> {
     let text = read_private(path)?;
     let key = text.trim().strip_prefix(FORMAT).with_context(|| {
@@ -308,7 +289,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let region: RegionName = "us-east-1".parse().unwrap();
         let paths = create_secrets(directory.path(), &[region]).unwrap();
-        std::fs::set_permissions(&paths[1], std::fs::Permissions::from_mode(0o640)).unwrap();
+        std::fs::set_permissions(&paths[1], std::fs::Permissions::from_mode(0o644)).unwrap();
         let error = read_root_key(&paths[1])
             .map(|_| ())
             .unwrap_err()

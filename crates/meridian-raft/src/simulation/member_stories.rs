@@ -195,6 +195,25 @@ fn concurrent_changes_do_not_undo_each_other() {
 }
 
 #[test]
+fn a_slow_add_does_not_bring_back_a_node_that_was_removed_meanwhile() {
+    with_group(3, async |cluster| {
+        let removed = followers(cluster)[0];
+        let add = Change::Add(4, start_elsewhere(cluster, 4).await);
+        let way = [(leader(cluster).node, 4)];
+        cluster.network.hold(&way);
+        let remove = async {
+            // The add has read the members by then, and waits for the new node's answer.
+            sleep(Duration::from_millis(200)).await;
+            ask(cluster, Change::Remove(removed)).await.unwrap();
+            cluster.network.release(&way);
+        };
+        let (added, ()) = futures::join!(ask(cluster, add.clone()), remove);
+        assert_eq!(added, Err(MembershipError::InProgress));
+        assert_eq!(ask(cluster, add).await.unwrap().role(removed), None);
+    });
+}
+
+#[test]
 fn a_removed_leader_hands_over_first() {
     with_group(3, async |cluster| {
         let old = leader(cluster);

@@ -6,6 +6,7 @@ use crate::repository::{cargo, expect_none};
 
 /// The arrows of normal and build dependencies.
 const ARROWS: &[(&str, &[&str])] = &[
+    ("base2histogram", &[]),
     ("meridian-escape", &[]),
     ("meridian-input", &[]),
     ("meridian-proto", &[]),

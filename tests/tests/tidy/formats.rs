@@ -4,7 +4,7 @@
 use crate::repository::{expect_none, read};
 
 /// The format, the file with its test, and the test.
-const PROOFS: [(&str, &str, &str); 20] = [
+const PROOFS: [(&str, &str, &str); 21] = [
     (
         "log entry",
         "crates/meridian-kms/tests/formats.rs",
@@ -99,6 +99,11 @@ const PROOFS: [(&str, &str, &str); 20] = [
         "ownership",
         "crates/meridian-node/src/disk/ownership.rs",
         "a_directory_stays_with_its_region_and_its_keys",
+    ),
+    (
+        "members file",
+        "crates/meridian-node/src/disk/members_file.rs",
+        "the_members_file_is_read_and_written_as_ever",
     ),
     (
         "cluster snapshot",

@@ -5,6 +5,7 @@ use crate::repository::{expect_none, files};
 
 /// Replication comes before the API, so that it can be read alone.
 const KMS: &[&str] = &[
+    "vec_map",
     "arn",
     "time",
     "reason",

@@ -13,8 +13,8 @@ use crate::record::{Ballot, Position, Record, checksum, corrupt, decode};
 
 const MAGIC: &[u8; 4] = b"mlog";
 /// The version that is written. It may hold members with addresses, which a reader of version 1
-/// would take for corruption.
-pub(super) const VERSION: u32 = 2;
+/// would take for corruption. There is no version 2 (see `docs/upgrading.md`).
+pub(super) const VERSION: u32 = 3;
 /// Length of a segment's header.
 pub(super) const HEADER_BYTES: usize = 12;
 /// Length of what precedes a frame's payload.
@@ -76,12 +76,12 @@ pub(super) fn read_header(segment: &[u8]) -> io::Result<Option<u32>> {
         return Ok(None);
     }
     let version = number(&found[4..]);
-    if (1..=VERSION).contains(&version) {
+    if matches!(version, 1 | VERSION) {
         return Ok(Some(version));
     }
     Err(io::Error::new(
         io::ErrorKind::Unsupported,
-        format!("the log has format {version}, but this release reads formats 1 to {VERSION}"),
+        format!("the log has format {version}, but this release reads formats 1 and {VERSION}"),
     ))
 }
 

@@ -134,18 +134,18 @@ fn an_unknown_format_and_a_strangers_log_are_refused() {
     fs::write(path, segment).unwrap();
     assert_eq!(
         refused(1),
-        "the log has format 9, but this release reads formats 1 to 2"
+        "the log has format 9, but this release reads formats 1 and 3"
     );
 }
 
-/// The frames of a short log, and its mark. They are the same in versions 1 and 2.
+/// The frames of a short log, and its mark. They are the same in versions 1 and 3.
 const FRAMES: &str = "100000007b17b1a7000000000000000003000107070707070707070002000600\
                       10000000a33234ab010000000000000003010302000301010100010200000601";
 const MARK: &str = "01000000000000004c00000000000000660de13c";
 
-/// The bytes may never change while the version is 2: disks hold them.
+/// The bytes may never change while the version is 3: disks hold them.
 #[test]
-fn a_log_has_the_bytes_of_version_2() {
+fn a_log_has_the_bytes_of_version_3() {
     let directory = tempfile::tempdir().unwrap();
     let head = Head::new(1, [7; 8]);
     begin(directory.path(), Fsync::ProcessCrash, 1, 0, &head).unwrap();
@@ -156,7 +156,7 @@ fn a_log_has_the_bytes_of_version_2() {
         &[vote, append(0..1, 2), Change::CatchingUp(true)],
     );
     let hex = |name| hex(&fs::read(directory.path().join(name)).unwrap());
-    let (header, zeros) = ("6d6c6f6702000000cb92631a", "00".repeat(38));
+    let (header, zeros) = ("6d6c6f6703000000aef5dfa2", "00".repeat(38));
     assert_eq!(hex("0000000001.log"), format!("{header}{FRAMES}{zeros}"));
     assert_eq!(hex("synced"), MARK);
 }

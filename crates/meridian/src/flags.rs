@@ -123,9 +123,9 @@ mod tests {
             ),
             (&whole, &["7", " 0_7 "], &["-1", "7.5", "1,000"]),
         ];
-        // The flags of `node` are settings of its configuration file, and are checked with it.
+        // `node` and `snapshot restore` take settings of the configuration file, checked with it.
         let mut all = arguments(&Cli::command());
-        all.retain(|(command, _)| command != "node");
+        all.retain(|(command, _)| command != "node" && command != "restore");
         for (types, accepted, refused) in forms {
             let is_of_type = |arg: &Arg| {
                 types

@@ -10,15 +10,14 @@ mod settings;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use axum::Router;
+use futures::future::BoxFuture;
 use meridian_api::{AdminError, OtherServices};
 use meridian_proto::v1::Fault;
 
 pub use settings::{Emulator, Settings};
 
 /// The cluster behind the routes of this crate.
-#[async_trait]
 pub trait Backend: Send + Sync {
     /// The regions that run now.
     fn regions(&self) -> Vec<String>;
@@ -30,17 +29,17 @@ pub trait Backend: Send + Sync {
     fn has_served_requests(&self) -> bool;
 
     /// Whether every region has a leader and its seeded keys.
-    async fn is_healthy(&self) -> bool;
+    fn is_healthy(&self) -> BoxFuture<'_, bool>;
 
     /// The active faults.
     fn faults(&self) -> Vec<Fault>;
 
-    async fn add_fault(&self, fault: Fault) -> Result<(), AdminError>;
+    fn add_fault(&self, fault: Fault) -> BoxFuture<'_, Result<(), AdminError>>;
 
-    async fn remove_fault(&self, id: &str) -> Result<(), AdminError>;
+    fn remove_fault<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), AdminError>>;
 
     /// Returns the cluster to its seed.
-    async fn reset(&self) -> Result<(), AdminError>;
+    fn reset(&self) -> BoxFuture<'_, Result<(), AdminError>>;
 }
 
 /// What the routes of all ports of a process share.

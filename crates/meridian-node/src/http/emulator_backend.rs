@@ -1,5 +1,6 @@
 //! Connects the routes of `meridian-emulators` with the cluster.
 
+use futures::future::BoxFuture;
 use meridian_api::AdminError;
 use meridian_emulators::Backend;
 use meridian_proto::v1::Fault;
@@ -16,7 +17,6 @@ pub struct EmulatorBackend {
     pub lifecycle: LifecycleSlot,
 }
 
-#[tonic::async_trait]
 impl Backend for EmulatorBackend {
     fn regions(&self) -> Vec<String> {
         let names = self.chaos.directory.names();
@@ -35,25 +35,23 @@ impl Backend for EmulatorBackend {
             .any(|(_, _, outcome, count)| *outcome == "ok" && *count > 0)
     }
 
-    async fn is_healthy(&self) -> bool {
-        self.status.are_regions_ready().await
+    fn is_healthy(&self) -> BoxFuture<'_, bool> {
+        Box::pin(self.status.are_regions_ready())
     }
 
     fn faults(&self) -> Vec<Fault> {
         self.chaos.list().faults
     }
 
-    async fn add_fault(&self, fault: Fault) -> Result<(), AdminError> {
-        self.chaos.add(fault).await?;
-        Ok(())
+    fn add_fault(&self, fault: Fault) -> BoxFuture<'_, Result<(), AdminError>> {
+        Box::pin(async { Ok(self.chaos.add(fault).await.map(drop)?) })
     }
 
-    async fn remove_fault(&self, id: &str) -> Result<(), AdminError> {
-        self.chaos.remove(id).await?;
-        Ok(())
+    fn remove_fault<'a>(&'a self, id: &'a str) -> BoxFuture<'a, Result<(), AdminError>> {
+        Box::pin(async { Ok(self.chaos.remove(id).await.map(drop)?) })
     }
 
-    async fn reset(&self) -> Result<(), AdminError> {
-        lifecycle::reset_cluster(&self.lifecycle).await.map(drop)
+    fn reset(&self) -> BoxFuture<'_, Result<(), AdminError>> {
+        Box::pin(async { lifecycle::reset_cluster(&self.lifecycle).await.map(drop) })
     }
 }

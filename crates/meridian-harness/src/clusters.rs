@@ -10,7 +10,7 @@ use meridian_emulators::reset::reset_others;
 use meridian_judge::call::BYSTANDER;
 use meridian_kms::RegionName;
 use meridian_node::{
-    Bystander, Interception, OtherServices, RunningCluster, Snapshot, UpOptions, Verdict,
+    CallInterceptor, Interception, OtherServices, RunningCluster, Snapshot, UpOptions, Verdict,
 };
 use meridian_scenario::Scenario;
 use serde::Deserialize;
@@ -203,8 +203,8 @@ impl ClusterSettings {
         };
         env.set.extend(proxy.iter().flat_map(AwsProxy::variables));
 
-        cluster.bystander().set_seed(self.scenario.seed);
-        self.intercept_calls(cluster.bystander(), number);
+        cluster.interceptor().set_seed(self.scenario.seed);
+        self.intercept_calls(cluster.interceptor(), number);
         let faults = Arc::downgrade(&self.faults);
         cluster.after_reset(Arc::new(move || {
             let faults = faults.upgrade();
@@ -232,7 +232,7 @@ impl ClusterSettings {
     }
 
     /// Shows the application's calls to the timeline and then to the tracer, if either needs them.
-    fn intercept_calls(&self, cluster: Bystander, number: usize) {
+    fn intercept_calls(&self, cluster: CallInterceptor, number: usize) {
         if self.triggers.is_empty() && self.tracer.is_none() {
             return;
         }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use anyhow::{Context, anyhow};
 use meridian_kms::{KeyRef, Operation, Request, Response};
-use meridian_node::{Bystander, RunningCluster};
+use meridian_node::{CallInterceptor, RunningCluster};
 use meridian_proto::v1::{AddFaultRequest, Fault};
 
 use crate::client::{Cluster, Region};
@@ -15,7 +15,7 @@ use crate::client::{Cluster, Region};
 pub struct Connection {
     pub(crate) client: Cluster,
     /// Direct access to a cluster in this process.
-    pub(crate) local: Option<Bystander>,
+    pub(crate) local: Option<CallInterceptor>,
     /// A client for each node's own port, by region and node ID.
     nodes: BTreeMap<(String, u64), Region>,
 }
@@ -48,7 +48,7 @@ impl Connection {
         }
         Ok(Connection {
             client,
-            local: Some(cluster.bystander()),
+            local: Some(cluster.interceptor()),
             nodes,
         })
     }
@@ -77,7 +77,7 @@ impl Connection {
 /// Calls an operation that needs only a key, as the root user of the key's account. The inner error
 /// is the region's refusal.
 pub(crate) async fn call_as_key_owner(
-    cluster: &Bystander,
+    cluster: &CallInterceptor,
     region: &str,
     operation: &str,
     key: KeyRef,

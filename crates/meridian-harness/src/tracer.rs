@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
 use meridian_kms::{KeyRef, KeyState, Origin, RegionName, SYMMETRIC_DEFAULT};
-use meridian_node::{ArrivingCall, Bystander, CallOutcome, Interception};
+use meridian_node::{ArrivingCall, CallInterceptor, CallOutcome, Interception};
 use meridian_proto::v1::fault::At;
 use meridian_scenario::{TestEffect, TestFault};
 
@@ -37,15 +37,15 @@ struct State {
     waiting: BTreeMap<usize, (TestFault, usize)>,
     /// Each with the number of its cluster.
     active: BTreeMap<usize, (ActiveFault, usize)>,
-    clusters: BTreeMap<usize, Bystander>,
+    clusters: BTreeMap<usize, CallInterceptor>,
     /// When a test last started or ended, or a fault affected a call.
     last_progress: Instant,
 }
 
 /// A change to a cluster, for the fault with an index.
 enum Change {
-    Begin(Bystander, usize, Box<TestEffect>, Option<KeyRef>),
-    End(Bystander, usize),
+    Begin(CallInterceptor, usize, Box<TestEffect>, Option<KeyRef>),
+    End(CallInterceptor, usize),
 }
 
 impl Tracer {
@@ -78,7 +78,7 @@ impl Tracer {
         self.plugins.add_to(env);
     }
 
-    pub fn add_cluster(&self, number: usize, cluster: Bystander) {
+    pub fn add_cluster(&self, number: usize, cluster: CallInterceptor) {
         self.state().clusters.insert(number, cluster);
     }
 
@@ -252,7 +252,7 @@ fn fault_id(index: usize) -> String {
 
 /// Does what an effect changes in the cluster, if anything.
 async fn begin(
-    cluster: &Bystander,
+    cluster: &CallInterceptor,
     index: usize,
     effect: TestEffect,
     key: Option<KeyRef>,
@@ -276,7 +276,7 @@ async fn begin(
     }
 }
 
-fn key_facts(cluster: &Bystander, region: &RegionName, key: &KeyRef) -> Option<KeyFacts> {
+fn key_facts(cluster: &CallInterceptor, region: &RegionName, key: &KeyRef) -> Option<KeyFacts> {
     let state = cluster.state_of(region)?;
     let found = state.key(key)?;
     let shared = &found.shared;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use axum::http::Method;
-use meridian_api::{AdministrativeCall, Judge, machine_now_ms};
+use meridian_api::{AdministrativeCall, Authorizer, machine_now_ms};
 use meridian_kms::{Authority, Region, Timestamp, may_administer};
 
 use crate::config::access::Principals;
@@ -106,7 +106,7 @@ pub fn find(method: &Method, path: &str) -> Option<AdministrativeCall> {
 
 /// Has policies decide, as for a call of IAM. Any node knows the principals; while none runs, those
 /// of the seed count, so that somebody can start the nodes again.
-pub fn judge(regions: Arc<AllRegions>, principals: Arc<Principals>) -> Judge {
+pub fn authorizer(regions: Arc<AllRegions>, principals: Arc<Principals>) -> Authorizer {
     Arc::new(move |caller, action| {
         let newest = regions.any_node().map(|it| it.node().view.applied());
         let region = newest.unwrap_or_else(|| Arc::new(Region::new(regions.home())));

@@ -9,14 +9,14 @@ use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use meridian_api::HOME;
+use meridian_api::CONSOLE_PATH;
 use meridian_report::Console;
 
 static CONSOLE: LazyLock<Console> = LazyLock::new(Console::default);
 
 pub fn routes() -> Router {
     Router::new()
-        .route(HOME, get(page))
+        .route(CONSOLE_PATH, get(page))
         .route("/console/{*file}", get(file))
         // Browsers ask for this when they show a replay's report, which names no icon.
         .route("/favicon.ico", get(StatusCode::NO_CONTENT))

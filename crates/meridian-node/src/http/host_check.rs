@@ -3,7 +3,7 @@
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use meridian_api::is_name_of_any_site;
+use meridian_api::is_domain_name;
 
 /// The response to a request that could come from another site's page through DNS rebinding.
 pub fn reject_foreign_host(headers: &HeaderMap) -> Option<Response> {
@@ -16,5 +16,5 @@ pub fn reject_foreign_host(headers: &HeaderMap) -> Option<Response> {
 fn is_foreign(headers: &HeaderMap) -> bool {
     let name = headers.get(header::HOST).and_then(|it| it.to_str().ok());
     let name = name.and_then(|name| name.parse::<Authority>().ok());
-    name.is_some_and(|name| is_name_of_any_site(name.host()))
+    name.is_some_and(|name| is_domain_name(name.host()))
 }

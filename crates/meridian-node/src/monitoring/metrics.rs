@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use meridian_api::{Crowd, Observer};
+use meridian_api::{ConnectionLimiter, Observer};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::counter::ConstCounter;
@@ -35,14 +35,18 @@ struct WatchedNode {
 
 impl Metrics {
     /// Metrics of a process with these clients, whose nodes obey these faults.
-    pub fn new(faults: ActiveFaults, crowd: Crowd, wrapping_keys: &WrappingKeys) -> Metrics {
+    pub fn new(
+        faults: ActiveFaults,
+        connection_limiter: ConnectionLimiter,
+        wrapping_keys: &WrappingKeys,
+    ) -> Metrics {
         let requests = RequestMetrics::default();
         let nodes: Arc<Mutex<Vec<WatchedNode>>> = Arc::default();
         let mut registry = Registry::with_prefix("meridian");
         registry.register_collector(Box::new(requests.clone()));
         registry.register_collector(Box::new(NodesCollector(nodes.clone())));
         registry.register_collector(Box::new(FaultsCollector(faults)));
-        registry.register_collector(Box::new(ClientsCollector(crowd)));
+        registry.register_collector(Box::new(ClientsCollector(connection_limiter)));
         let help = "GetParametersForImport requests that waited for RSA key generation";
         registry.register("imports_waited", help, wrapping_keys.waited_for.clone());
         Metrics {
@@ -133,7 +137,7 @@ impl Collector for FaultsCollector {
 }
 
 /// What clients hold, and their limits.
-struct ClientsCollector(Crowd);
+struct ClientsCollector(ConnectionLimiter);
 
 impl fmt::Debug for ClientsCollector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -143,18 +147,22 @@ impl fmt::Debug for ClientsCollector {
 
 impl Collector for ClientsCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let crowd = &self.0;
+        let connection_limiter = &self.0;
         for (name, help, value) in [
-            ("connections", "Open client connections", crowd.connected()),
+            (
+                "connections",
+                "Open client connections",
+                connection_limiter.connected(),
+            ),
             (
                 "connections_max",
                 "Maximum number of client connections",
-                crowd.max(),
+                connection_limiter.max(),
             ),
             (
                 "unfinished_request_bytes",
                 "Bytes buffered for incomplete request bodies",
-                crowd.unfinished_bytes(),
+                connection_limiter.unfinished_bytes(),
             ),
         ] {
             let gauge = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
@@ -163,7 +171,7 @@ impl Collector for ClientsCollector {
         let help = "Connections and incomplete requests dropped at a limit";
         let kind = ConstCounter::new(0u64).metric_type();
         let mut metric = encoder.encode_descriptor("clients_dropped", help, None, kind)?;
-        for (reason, times) in crowd.dropped() {
+        for (reason, times) in connection_limiter.dropped() {
             ConstCounter::new(times).encode(metric.encode_family(&[("reason", reason)])?)?;
         }
         Ok(())

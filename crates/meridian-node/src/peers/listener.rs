@@ -2,13 +2,13 @@
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use meridian_api::{Arrivals, Port};
+use meridian_api::{Connections, Port};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 /// Serves a port until it is told to stop.
 pub fn serve(
-    arrivals: Arrivals,
+    connections: Connections,
     port: Port,
     mut stop: watch::Receiver<bool>,
 ) -> BoxFuture<'static, ()> {
@@ -16,7 +16,7 @@ pub fn serve(
         // A closed channel means that whoever served it is gone.
         let _ = stop.wait_for(|stop| *stop).await;
     };
-    meridian_api::serve(arrivals, port, Box::pin(stopped))
+    meridian_api::serve(connections, port, Box::pin(stopped))
 }
 
 /// Binds an address, and says which one if that fails.

@@ -11,7 +11,7 @@ use axum::serve::Listener;
 use futures::future::abortable;
 use futures::{StreamExt as _, stream};
 use hyper_util::rt::TokioIo;
-use meridian_api::{Arrival, Arrivals, Duplex};
+use meridian_api::{Connection, Connections, Duplex};
 use meridian_tls::NodeTls;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncBufReadExt as _, DuplexStream};
@@ -72,7 +72,7 @@ pub fn never_sent(status: &tonic::Status) -> bool {
 
 /// The connections that other nodes open, by what they carry.
 pub struct PeerListener {
-    pub grpc: Arrivals,
+    pub grpc: Connections,
     /// These arrive only while `grpc` is polled.
     pub raft: IncomingStreams,
 }
@@ -112,7 +112,7 @@ impl Network {
                 pipes.insert(address.to_owned(), sender);
                 let next = async move |mut arriving: mpsc::UnboundedReceiver<_>| {
                     let stream = arriving.recv().await?;
-                    Some((Arrival::new(stream), arriving))
+                    Some((Connection::new(stream), arriving))
                 };
                 stream::unfold(arriving, next).boxed()
             }
@@ -135,7 +135,9 @@ impl Network {
                     introduced
                 });
                 let known = known.buffer_unordered(HANDSHAKES_MAX + 1);
-                known.filter_map(async |arrival| arrival.ok()?).boxed()
+                known
+                    .filter_map(async |connection| connection.ok()?)
+                    .boxed()
             }
         };
         Ok(PeerListener { grpc, raft })
@@ -146,7 +148,7 @@ impl Network {
         self: Arc<Network>,
         stream: TcpStream,
         raft: mpsc::Sender<(NodeName, Box<dyn Duplex>)>,
-    ) -> Option<Arrival> {
+    ) -> Option<Connection> {
         let Network::Tcp(tls, secrets) = &*self else {
             return None;
         };
@@ -165,11 +167,11 @@ impl Network {
                 let _ = raft.try_send((name, Box::new(stream)));
                 return Ok(None);
             }
-            io::Result::Ok(Some(Arrival::new(stream).carrying(name)))
+            io::Result::Ok(Some(Connection::new(stream).carrying(name)))
         };
         let introduced = tokio::time::timeout(INTRODUCED_WITHIN, introduced).await;
         match introduced.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
-            Ok(arrival) => arrival,
+            Ok(connection) => connection,
             Err(error) if error.kind() == io::ErrorKind::Unsupported => {
                 tracing::warn!("rejected a connection: {error}");
                 None

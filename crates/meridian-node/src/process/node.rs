@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use meridian_api::Arrivals;
+use meridian_api::Connections;
 use meridian_crypto::Vault;
 use meridian_kms::Region;
 use meridian_proto::node::v1::backup_server::BackupServer;
@@ -160,7 +160,7 @@ impl RunningNode {
 
     fn serve_peers(
         &mut self,
-        connections: Arrivals,
+        connections: Connections,
         config: &NodeConfig,
         generation: &Generation,
         announcements: Arc<Announcements>,

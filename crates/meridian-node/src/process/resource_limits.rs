@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use meridian_api::Crowd;
+use meridian_api::ConnectionLimiter;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Clients get this part of the files that may be open. The rest is for other nodes and the disk.
@@ -13,7 +13,7 @@ const FOR_CLIENTS: (u64, u64) = (3, 4);
 const CLIENTS_MAX: u64 = 20_000;
 
 /// Room for as many clients as the limit on open files allows, which it raises as far as it may.
-pub fn crowd() -> Crowd {
+pub fn connection_limiter() -> ConnectionLimiter {
     let mut limit = getrlimit(Resource::Nofile);
     let wanted = Rlimit {
         current: limit.maximum,
@@ -26,7 +26,7 @@ pub fn crowd() -> Crowd {
     let (part, of) = FOR_CLIENTS;
     let files = limit.current.unwrap_or(u64::MAX);
     let clients = (files / of * part).min(CLIENTS_MAX);
-    Crowd::new(usize::try_from(clients).unwrap_or(usize::MAX))
+    ConnectionLimiter::new(usize::try_from(clients).unwrap_or(usize::MAX))
 }
 
 static KEEPS_HARD_CORE_LIMIT: AtomicBool = AtomicBool::new(false);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use meridian_api::{Administration, Arrivals, Cluster, Front, FrontOptions, Port, Scope};
+use meridian_api::{Administration, ApiConfig, ApiOptions, Cluster, Connections, Port, Scope};
 use meridian_emulators::localstack::custom_key;
 use meridian_proto::v1::audit_log_server::AuditLogServer;
 use meridian_proto::v1::chaos_server::ChaosServer;
@@ -108,9 +108,9 @@ impl Process {
         let administration = Administration {
             routes,
             find: permissions::find,
-            judge: permissions::judge(self.regions.clone(), self.access.principals.clone()),
+            judge: permissions::authorizer(self.regions.clone(), self.access.principals.clone()),
         };
-        Front {
+        ApiConfig {
             cluster,
             scope,
             authentication: self.access.authentication.clone(),
@@ -122,7 +122,7 @@ impl Process {
             }),
             auditor: self.audit.clone().map(|it| it as _),
             is_recorded: self.recorder().is_some(),
-            options: FrontOptions {
+            options: ApiOptions {
                 default_account: self.default_account,
                 accepts_unsigned: true,
                 without_secrets: custom_key::without_material,
@@ -143,8 +143,8 @@ impl Process {
         }
     }
 
-    pub fn clients(&self, listener: TcpListener) -> Arrivals {
-        let (crowd, tls) = (self.crowd.clone(), self.tls.clone());
-        meridian_api::clients(listener, crowd, tls)
+    pub fn clients(&self, listener: TcpListener) -> Connections {
+        let (connection_limiter, tls) = (self.connection_limiter.clone(), self.tls.clone());
+        meridian_api::accept_clients(listener, connection_limiter, tls)
     }
 }

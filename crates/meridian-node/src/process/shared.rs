@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use meridian_api::{Crowd, OtherServices};
+use meridian_api::{ConnectionLimiter, OtherServices};
 use meridian_emulators::local_kms::Placement;
 use meridian_emulators::localstack::{ChaosRules, InitScripts};
 use meridian_kms::AccountId;
@@ -51,7 +51,7 @@ pub struct Process {
     /// Planning that takes long, of all nodes together.
     pub blocking_pool: BlockingPool,
     /// Its clients.
-    pub crowd: Crowd,
+    pub connection_limiter: ConnectionLimiter,
     pub metrics: Metrics,
     /// The faults that the nodes obey.
     pub faults: ActiveFaults,
@@ -151,10 +151,10 @@ impl Process {
         let directory = Arc::new(Directory::new(settings.regions, settings.network));
         let generation = CurrentGeneration::new(&directory, recorder);
         let faults = ActiveFaults::default();
-        let crowd = resource_limits::crowd();
+        let connection_limiter = resource_limits::connection_limiter();
         resource_limits::no_core_dumps();
         let wrapping_keys = Arc::<WrappingKeys>::default();
-        let metrics = Metrics::new(faults.clone(), crowd.clone(), &wrapping_keys);
+        let metrics = Metrics::new(faults.clone(), connection_limiter.clone(), &wrapping_keys);
         metrics.watch_certificates(CertificateMetrics {
             network: directory.network(),
             for_clients: settings.tls.clone(),
@@ -166,7 +166,7 @@ impl Process {
             metrics,
             wrapping_keys,
             blocking_pool: BlockingPool::new(),
-            crowd,
+            connection_limiter,
             request_log: Arc::new(RequestLog::new(faults.clone())),
             faults,
             quiescence: RegionQuiescence::default(),

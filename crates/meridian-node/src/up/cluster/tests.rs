@@ -1,3 +1,5 @@
+//! Faults on the leader of a region that has stopped its timers.
+
 use meridian_chaos::{At, Effect, Fault};
 use meridian_kms::{Change, RegionName};
 

@@ -1,7 +1,7 @@
 //! Relays between the nodes of a local cluster, which keep what they carry.
 //!
-//! Nodes encrypt what they send. The relay to a node has the certificates of all of them, so it can
-//! be that node to whoever calls, and whoever called to the node.
+//! Nodes encrypt what they send. The relay to a node has the certificates and secrets of all of
+//! them, so it can be that node to whoever calls, and whoever called to the node.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,14 +10,22 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use meridian_tls::NodeTls;
+use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
+use crate::key_files::region_vault;
 use crate::node_name::{NodeName, REGIONS};
 
 /// How far below a node's own port for its peers its relay is.
 const BELOW: u16 = 50;
+
+/// How nodes of one region compare their secrets: see `secret_check.rs` in `meridian-node`.
+const SECRETS_LABEL: &[u8] = b"EXPERIMENTAL meridian secret check v1";
+const SECRETS_GREETING: &[u8] = b"secrets1";
+const AS_CLIENT: u8 = 0;
+const AS_SERVER: u8 = 1;
 
 /// What an HTTP/2 connection begins with.
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -112,12 +120,22 @@ impl Relay {
         going.set_nodelay(true)?;
         let to = self.place.region;
         let called = self.certificate(&format!("{to}-node-{}", self.place.id))?;
-        let (coming, caller) = called.accept(coming).await?;
+        let (mut coming, caller) = called.accept(coming).await?;
         let from = REGIONS.into_iter().find(|region| caller.ends_with(region));
         let from = from.expect("the caller is of one of the regions");
         let id = caller.trim_start_matches("node-").split('.').next();
         let caller = self.certificate(&format!("{from}-node-{}", id.unwrap_or_default()))?;
-        let (going, _) = caller.connect(going).await?;
+        let (mut going, _) = caller.connect(going).await?;
+        if from == to {
+            let session = coming.get_ref().1;
+            let exported = session.export_keying_material([0; 32], SECRETS_LABEL, None);
+            let exported = exported.map_err(io::Error::other)?;
+            self.show_secrets(&mut coming, exported, AS_SERVER).await?;
+            let session = going.get_ref().1;
+            let exported = session.export_keying_material([0; 32], SECRETS_LABEL, None);
+            let exported = exported.map_err(io::Error::other)?;
+            self.show_secrets(&mut going, exported, AS_CLIENT).await?;
+        }
         let (from_caller, to_caller) = tokio::io::split(coming);
         let (from_called, to_called) = tokio::io::split(going);
         let there = kept(&self.carried, (from, to));
@@ -126,6 +144,29 @@ impl Relay {
             ended = copy(from_caller, to_called, &there) => ended,
             ended = copy(from_called, to_caller, &back) => ended,
         }
+    }
+
+    /// A node's proof of its secrets is valid for one TLS session, so it cannot be passed on. The
+    /// relay sends its own, and keeps the node's like any other message.
+    async fn show_secrets(
+        &self,
+        stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+        exported: [u8; 32],
+        side: u8,
+    ) -> io::Result<()> {
+        let region = self.place.region;
+        let mut proof = SECRETS_GREETING.to_vec();
+        for value in region_vault(&self.secrets, region).check_values() {
+            let hash = Sha256::new().chain_update(exported).chain_update([side]);
+            proof.extend(hash.chain_update(value).finalize());
+        }
+        stream.write_all(&proof).await?;
+        stream.flush().await?;
+        let mut received = vec![0; proof.len()];
+        stream.read_exact(&mut received).await?;
+        let kept = kept(&self.carried, (region, region));
+        kept.lock().expect("no holder panics").extend(received);
+        Ok(())
     }
 
     fn certificate(&self, name: &str) -> io::Result<NodeTls> {

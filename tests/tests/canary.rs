@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use meridian_crypto::{ClusterSecret, MaterialId, RootKey, Sealed, Vault};
+use meridian_crypto::{MaterialId, Sealed, Vault};
 use meridian_tests::{
-    Client, Find, Import, LocalCluster, Needle, NodeName, REGIONS, eventually, search,
+    Client, Find, Import, LocalCluster, Needle, NodeName, REGIONS, eventually, key_file,
+    region_vault, search,
 };
 
 const WITHIN: Duration = Duration::from_secs(60);
@@ -291,10 +292,7 @@ fn sealed_bytes_stay_at_home(cluster: &LocalCluster, secrets: &Secrets) {
 
 /// The vault of a region's nodes.
 fn vault(cluster: &LocalCluster, region: &str) -> Vault {
-    let directory = cluster.directory().join("secrets");
-    let root = RootKey::from_bytes(&key_file(&directory, region)).expect("32 bytes");
-    let secret = ClusterSecret::from_bytes(&key_file(&directory, "cluster")).expect("32 bytes");
-    Vault::new(region, root, secret)
+    region_vault(&cluster.directory().join("secrets"), region)
 }
 
 /// How many of the key's materials are among these for somebody with this vault.
@@ -327,17 +325,4 @@ fn collect_sealed(content: &[u8], found: &mut BTreeSet<Vec<u8>>) {
             found.insert(bytes);
         }
     }
-}
-
-/// The key in a key file.
-fn key_file(directory: &Path, name: &str) -> [u8; 32] {
-    let text = std::fs::read_to_string(directory.join(format!("{name}.key")));
-    let text = text.expect("the script has made the key files");
-    let key = text
-        .split_whitespace()
-        .nth(1)
-        .expect("the key follows its format");
-    let mut bytes = [0; 32];
-    hex::decode_to_slice(key, &mut bytes).expect("32 bytes in hex");
-    bytes
 }

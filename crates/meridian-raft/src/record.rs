@@ -4,7 +4,7 @@
 //! without a byte here changing. Where such bytes begin a file, a value or a message, a version
 //! byte precedes them; [`VERSION`] is the only one there is.
 //!
-//! Members have two versions, told apart by the tag of the enum that holds them: version 2 adds
+//! Members have two versions, told apart by the tag of the enum that holds them: version 3 adds
 //! addresses. It is written only when there are any, so a group whose members never changed can run
 //! beside nodes of an earlier release.
 
@@ -51,7 +51,7 @@ enum Body {
     Blank,
     Data(Bytes),
     MembersV1(MembersV1),
-    MembersV2(MembersV2),
+    MembersV3(MembersV3),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +62,7 @@ pub(crate) struct MembersV1 {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct MembersV2 {
+struct MembersV3 {
     members: MembersV1,
     /// A node without an entry is at its configured address.
     addresses: BTreeMap<u64, String>,
@@ -72,7 +72,7 @@ struct MembersV2 {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LoggedMembers {
     pub(crate) at: Option<Position>,
-    members: MembersV2,
+    members: MembersV3,
 }
 
 /// What a snapshot stands for. Version 1 begins with an optional position, whose first byte is the
@@ -88,7 +88,7 @@ pub(crate) enum Covers {
         members_at: Option<Position>,
         members: MembersV1,
     },
-    V2 {
+    V3 {
         last: Option<Position>,
         members: LoggedMembers,
     },
@@ -138,7 +138,7 @@ impl From<Ballot> for Vote {
     }
 }
 
-impl From<&Membership> for MembersV2 {
+impl From<&Membership> for MembersV3 {
     fn from(membership: &Membership) -> Self {
         let addresses = membership.nodes();
         Self {
@@ -153,14 +153,14 @@ impl From<&Membership> for MembersV2 {
     }
 }
 
-impl From<MembersV1> for MembersV2 {
+impl From<MembersV1> for MembersV3 {
     fn from(members: MembersV1) -> Self {
         let addresses = BTreeMap::new();
         Self { members, addresses }
     }
 }
 
-impl MembersV2 {
+impl MembersV3 {
     fn into_membership(mut self) -> io::Result<Membership> {
         let MembersV1 { voters, nodes } = self.members;
         if voters.is_empty() && nodes.is_empty() {
@@ -201,9 +201,9 @@ impl From<&Entry> for Record {
             body: match &entry.payload {
                 Payload::Blank => Body::Blank,
                 Payload::Normal(data) => Body::Data(data.0.clone()),
-                Payload::Membership(membership) => match MembersV2::from(membership) {
+                Payload::Membership(membership) => match MembersV3::from(membership) {
                     members if members.addresses.is_empty() => Body::MembersV1(members.members),
-                    members => Body::MembersV2(members),
+                    members => Body::MembersV3(members),
                 },
             },
         }
@@ -219,9 +219,9 @@ impl Record {
                 Body::Blank => Payload::Blank,
                 Body::Data(bytes) => Payload::Normal(Data(bytes)),
                 Body::MembersV1(members) => {
-                    Payload::Membership(MembersV2::from(members).into_membership()?)
+                    Payload::Membership(MembersV3::from(members).into_membership()?)
                 }
-                Body::MembersV2(members) => Payload::Membership(members.into_membership()?),
+                Body::MembersV3(members) => Payload::Membership(members.into_membership()?),
             },
         })
     }
@@ -232,7 +232,7 @@ impl From<&SnapshotMeta> for Covers {
         let last = meta.last_log_id.map(Into::into);
         let members = LoggedMembers::from(&meta.last_membership);
         if !members.members.addresses.is_empty() {
-            return Self::V2 { last, members };
+            return Self::V3 { last, members };
         }
         let (members_at, members) = (members.at, members.members.members);
         match last {
@@ -266,7 +266,7 @@ impl Covers {
                 members_at,
                 members,
             } => (Some(last), logged(members_at, members)),
-            Self::V2 { last, members } => (last, members),
+            Self::V3 { last, members } => (last, members),
         };
         Ok(SnapshotMeta {
             last_log_id: last.map(Into::into),
@@ -408,7 +408,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn members_with_addresses_have_the_bytes_of_version_2() {
+    fn members_with_addresses_have_the_bytes_of_version_3() {
         const MEMBERS: &str = "010201020301020302010161030163";
         let entry = Entry {
             log_id: id(2, 3, 4),

@@ -4,7 +4,7 @@
 //! only for a peer that needs it, and for the disk (`snapshots.rs`), both times in the same bytes:
 //! version, length of the head, length of the body, checksum of all the rest, the head (what it
 //! covers), the body (the state's records, each as key and value behind their lengths).
-//! Version 2 has the members' addresses in its head, and is written only when there are any.
+//! Version 3 has the members' addresses in its head, and is written only when there are any.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,8 @@ use crate::types::SnapshotMeta;
 /// Version, length of the head, length of the body, checksum.
 const PREFIX_BYTES: usize = 1 + 4 + 8 + 4;
 
-const VERSION_WITH_ADDRESSES: u8 = 2;
+/// No format has the number 2 in its header: see "Format versions" in docs/upgrading.md.
+const VERSION_WITH_ADDRESSES: u8 = 3;
 
 pub(crate) struct Snapshot {
     pub(crate) meta: SnapshotMeta,
@@ -60,7 +61,7 @@ pub(crate) fn encode_snapshot(
     let body_bytes = (spelt.len() - PREFIX_BYTES - head.len()) as u64;
     spelt[0] = match covers {
         Covers::NothingV1 { .. } | Covers::V1 { .. } => VERSION,
-        Covers::V2 { .. } => VERSION_WITH_ADDRESSES,
+        Covers::V3 { .. } => VERSION_WITH_ADDRESSES,
     };
     spelt[1..5].copy_from_slice(&length(head.len()));
     spelt[5..13].copy_from_slice(&body_bytes.to_be_bytes());
@@ -98,7 +99,7 @@ impl EncodedSnapshot {
         if checksum_of(&bytes) != u32::from_be_bytes([c0, c1, c2, c3]) {
             return Err(bad());
         }
-        if !(VERSION..=VERSION_WITH_ADDRESSES).contains(&version) {
+        if ![VERSION, VERSION_WITH_ADDRESSES].contains(&version) {
             return Err(io::Error::new(
                 io::ErrorKind::Unsupported,
                 format!(
@@ -189,16 +190,16 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_with_addresses_has_the_bytes_of_version_2() {
+    fn a_snapshot_with_addresses_has_the_bytes_of_version_3() {
         let meta = SnapshotMeta {
             last_log_id: Some(id(1, 1, 5)),
             last_membership: StoredMembership::new(Some(id(1, 1, 3)), members_with_addresses()),
         };
         let golden = [
-            &[2][..],
+            &[3][..],
             &[0, 0, 0, 24],
             &[0; 8],
-            &[174, 62, 51, 71],
+            &[46, 206, 36, 88],
             &[2, 1, 1, 1, 5, 1, 1, 1, 3],
             &[1, 2, 1, 2, 3, 1, 2, 3],
             &[2, 1, 1, b'a', 3, 1, b'c'],

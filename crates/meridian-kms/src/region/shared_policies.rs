@@ -39,9 +39,8 @@ impl Region {
 
 #[cfg(test)]
 mod tests {
-    use crate::access::policy::document;
     use crate::fixture::TestRegion;
-    use crate::{Change, OlderPart, Region};
+    use crate::{Change, KeyRef, OlderPart, Region};
 
     fn copies(region: &Region) -> usize {
         let keys: Vec<_> = region.keys().values().collect();
@@ -74,17 +73,21 @@ mod tests {
             consumers: ["999999999999".parse().unwrap()].into(),
         });
         let later = us.create();
-        let names_consumer = |region: &Region, key| {
-            let policy = document(region.key(&key).unwrap(), region.name()).unwrap();
-            policy.identities().any(|it| it.contains("999999999999"))
+        let later = us.reference(&later);
+        let newest = us.region.clone();
+        let restarted = Region::from_records(newest.records().into_iter()).unwrap();
+        us.caller.account = "999999999999".parse().unwrap();
+        us.caller.principal = "arn:aws:iam::999999999999:root".into();
+        let mut may_encrypt = |region: &Region, key: KeyRef| {
+            us.region = region.clone();
+            us.encrypt(&key.arn(region.name()), "text").is_ok()
         };
-        let view = us.region.with_older(&older, OlderPart::Policy);
-        assert!(!names_consumer(&view, shared));
-        let restarted = Region::from_records(us.region.records().into_iter()).unwrap();
-        for region in [&us.region, &restarted] {
-            assert!(names_consumer(region, shared));
-            assert!(!names_consumer(region, private));
-            assert!(!names_consumer(region, us.reference(&later)));
+        let view = newest.with_older(&older, OlderPart::Policy);
+        assert!(!may_encrypt(&view, shared));
+        for region in [&newest, &restarted] {
+            assert!(may_encrypt(region, shared));
+            assert!(!may_encrypt(region, private));
+            assert!(!may_encrypt(region, later));
         }
     }
 }

@@ -67,6 +67,11 @@ pub struct MaterialSnapshot {
 impl KeySnapshot {
     /// The snapshot of a key in a region.
     pub fn of(key: &Key, here: &Region) -> KeySnapshot {
+        KeySnapshot::at(key, here.name(), here.now())
+    }
+
+    /// The same for a region of which only the name and the time are known.
+    pub fn at(key: &Key, here: &RegionName, now: Timestamp) -> KeySnapshot {
         let shared = &key.shared;
         let materials = shared.materials.iter().map(|material| MaterialSnapshot {
             id: material.id,
@@ -83,7 +88,7 @@ impl KeySnapshot {
         KeySnapshot {
             key: key.key,
             author: matches!(key.role, Role::Primary { .. }),
-            state: key.state(here.name()),
+            state: key.state(here),
             description: key.description.clone(),
             aliases: key.aliases.iter().map(ToString::to_string).collect(),
             enabled: key.enabled,
@@ -91,7 +96,7 @@ impl KeySnapshot {
             primary: shared.primary.clone(),
             spec: shared.spec,
             usage: shared.usage,
-            days_until_deletion: key.days_until_deletion(here.now()),
+            days_until_deletion: key.days_until_deletion(now),
             external: shared.origin == Origin::External,
             replicas: shared.replicas.clone(),
             materials: materials.collect(),

@@ -3,5 +3,6 @@
 pub mod all_events;
 pub mod annotate;
 pub mod event;
+pub mod kept_event;
 pub mod recent_events;
 pub mod uncounted_calls;

@@ -16,6 +16,7 @@ use meridian_proto::node::v1::EventPosition;
 use tokio::sync::watch;
 
 use crate::events::event::{Event, LiveEvent};
+use crate::events::kept_event::KeptEvent;
 use crate::events::uncounted_calls::UncountedCalls;
 
 /// The time that is kept is kept in so many parts. The oldest is forgotten as a whole.
@@ -70,7 +71,7 @@ struct Part {
     start: ClusterState,
     /// The number of its first event.
     first: u64,
-    events: Vec<Event>,
+    events: Vec<KeptEvent>,
 }
 
 /// How the cluster is.
@@ -155,7 +156,7 @@ impl RecentEvents {
     }
 
     /// These things have happened, and led to this.
-    pub fn add(&self, events: Vec<Event>, now: &ClusterState) {
+    pub fn add(&self, events: Vec<KeptEvent>, now: &ClusterState) {
         let mut state = self.state();
         self.append(&mut state, events);
         state.now = now.clone();
@@ -193,11 +194,11 @@ impl RecentEvents {
         *times += 1;
         if *times <= most {
             let told = event(at_ms, &state.now).into_iter().map(Event::from);
-            self.append(&mut state, told.collect());
+            self.append(&mut state, told.map(KeptEvent::from).collect());
         }
     }
 
-    fn append(&self, state: &mut State, events: Vec<Event>) {
+    fn append(&self, state: &mut State, events: Vec<KeptEvent>) {
         let Some(part) = state.parts.back_mut().filter(|_| !events.is_empty()) else {
             return;
         };
@@ -264,6 +265,7 @@ impl RecentEvents {
         };
         let later = state.events_from(from);
         drop(state);
+        let later = later.into_iter().map(|(next, it)| (next, it.into_event()));
         let start = start.map(|(at_ms, it, last)| it.events(at_ms, began_ms, last));
         let begins = start.is_some();
         let start = start.into_iter().flatten().map(|event| (None, event));
@@ -292,7 +294,7 @@ impl RecentEvents {
 }
 
 impl State {
-    fn events_from(&self, from: u64) -> Vec<(Option<u64>, Event)> {
+    fn events_from(&self, from: u64) -> Vec<(Option<u64>, KeptEvent)> {
         let mut events = Vec::new();
         for part in &self.parts {
             let skipped = usize::try_from(from.saturating_sub(part.first)).unwrap_or(usize::MAX);
@@ -304,7 +306,7 @@ impl State {
 
     fn changed_last(&self) -> Option<KeyRef> {
         let events = self.parts.iter().flat_map(|part| &part.events);
-        events.rev().find_map(Event::key)
+        events.rev().find_map(KeptEvent::key)
     }
 }
 
@@ -349,7 +351,7 @@ mod tests {
         let events = RecentEvents::default();
         events.add(Vec::new(), &ClusterState::default());
         for _ in 0..=PARTS_MAX {
-            let now = LiveEvent::Now { at_ms: 0 };
+            let now = Event::from(LiveEvent::Now { at_ms: 0 });
             events.add(vec![now.into(); PART_EVENTS_MAX], &ClusterState::default());
         }
         let batch = events.read(Since::Beginning).expect("there is a batch");

@@ -13,6 +13,7 @@ use meridian_judge::history::HistoryEvent;
 use meridian_kms::{Region, RegionName};
 
 use crate::events::event::{CallSum, Event, LiveEvent};
+use crate::events::kept_event::KeptEvent;
 use crate::events::recent_events::{ClusterState, RecentEvents};
 use crate::faults::active_faults::{ActiveFaults, active};
 use crate::monitoring::metrics::Metrics;
@@ -59,7 +60,8 @@ pub async fn observe(observer: EventObserver) {
             && next.names().starts_with(&now.names())
             && let Some(mut changes) = changes(&now, &next, events.now_ms(), &observer)
         {
-            changes.extend(calls.since_last(&observer, &next, events.now_ms()));
+            let sums = calls.since_last(&observer, &next, events.now_ms());
+            changes.extend(sums.map(KeptEvent::from));
             events.add(changes, &next);
         } else {
             events.begin_anew(next.clone());
@@ -120,8 +122,8 @@ fn changes(
     after: &ClusterState,
     at_ms: i64,
     observer: &EventObserver,
-) -> Option<Vec<Event>> {
-    let mut changes = Vec::new();
+) -> Option<Vec<KeptEvent>> {
+    let mut keys = Vec::new();
     for (place, (name, new)) in after.regions.iter().enumerate() {
         let old = before.regions.get(place).and_then(|(_, it)| it.clone());
         let Some(new) = new else { continue };
@@ -131,32 +133,26 @@ fn changes(
         }
         let empty = || Arc::new(Region::new(name.clone()));
         let old = old.unwrap_or_else(empty);
-        // Known without comparing any keys.
-        if new.keys().len().abs_diff(old.keys().len()) > CHANGES_MAX {
-            return None;
-        }
-        let difference = new.difference(&old);
-        if difference.changed.len() + difference.gone.len() > CHANGES_MAX {
-            return None;
-        }
-        changes.extend(HistoryEvent::of_commit(at_ms, place, &old, new));
+        keys.extend(KeptEvent::of_keys(at_ms, place, (&old, new), CHANGES_MAX)?);
     }
+    let mut faults = Vec::new();
     for (id, fault) in &before.faults {
         if after.faults.get(id) != Some(fault) {
             let (id, struck) = (id.clone(), observer.faults.strikes(id));
-            changes.push(HistoryEvent::FaultEnded { at_ms, id, struck });
+            faults.push(HistoryEvent::FaultEnded { at_ms, id, struck });
         }
     }
     let regions = after.names();
     for (id, fault) in &after.faults {
         if before.faults.get(id) != Some(fault) {
             let began = HistoryEvent::fault_began(at_ms, fault, fault.details(), &regions);
-            changes.push(began);
+            faults.push(began);
         }
     }
     let added = regions.into_iter().skip(before.regions.len());
-    let added = added.map(|name| LiveEvent::RegionAdded { at_ms, name }.into());
-    Some(added.chain(changes.into_iter().map(Event::from)).collect())
+    let added = added.map(|name| Event::from(LiveEvent::RegionAdded { at_ms, name }).into());
+    let faults = faults.into_iter().map(|it| Event::from(it).into());
+    Some(added.chain(keys).chain(faults).collect())
 }
 
 /// How many calls have ended in which way until the last sum.

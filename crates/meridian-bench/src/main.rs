@@ -1,7 +1,7 @@
 //! The benchmarks of Meridian: figures, and ratios that hold on any machine.
 //!
 //!     cargo run --release -p meridian-bench              # all of them
-//!     cargo run --release -p meridian-bench -- create-alias start
+//!     cargo run --release -p meridian-bench -- create-key start
 //!
 //! Absolute figures say more about the machine than about the program, so each
 //! one is set beside something measured in the same run: the two take turns,
@@ -18,6 +18,7 @@ mod grpc;
 mod http1;
 mod kms;
 mod load;
+mod nodes;
 mod null;
 mod process;
 mod program;
@@ -48,7 +49,7 @@ struct Cli {
     /// Length of a round in milliseconds
     #[arg(long, default_value_t = 1000)]
     round_ms: u64,
-    /// Keys to start a cluster with, in the benchmark `start`
+    /// Keys of a large cluster, in the benchmarks `start` and `memory`
     #[arg(long, default_value_t = 100_000)]
     keys: u64,
     /// Percent of the full number of calls and steps, in the benchmarks of the `meridian` program

@@ -1,12 +1,13 @@
 //! One file for each benchmark, and their list.
 
 mod active_faults;
-mod create_alias;
+mod create_key;
 mod disk;
 mod enforcement;
 mod from_audit;
 mod growth;
 mod grpc_wire;
+mod idle;
 mod json_wire;
 mod long_report;
 mod long_scenario;
@@ -16,6 +17,7 @@ mod policy_wildcards;
 mod request_log;
 mod reset;
 mod seed;
+mod simulate;
 mod start;
 mod test_run;
 
@@ -39,16 +41,19 @@ pub enum Benchmark {
     EncryptEnforced,
     /// Encrypt over AWS JSON with the request log on, against off
     RequestLog,
-    /// Durable writes: 64 clients against one, and against etcd's puts
-    CreateAlias,
+    /// Durable writes of three processes against etcd's puts
+    #[value(alias = "create-alias")]
+    CreateKey,
     /// From the last replica's import to PENDING_ROTATION at the primary
     PendingRotation,
-    /// Resident memory per 10,000 keys
+    /// Resident memory for each key and node
     Memory,
     /// Disk space of a region whose keys have changed many times
     Disk,
     /// Time from starting a cluster to its first leaders
     Start,
+    /// CPU time, wakeups and memory of `meridian up` without requests
+    Idle,
     /// Time, memory and size of a report of 27,000 calls
     LongReport,
     /// `meridian test` with refused calls against answered ones
@@ -57,6 +62,8 @@ pub enum Benchmark {
     MillionCalls,
     /// A simulated scenario against one with a tenth of the steps
     LongScenario,
+    /// `meridian simulate` on all cores against one thread
+    Simulate,
     /// CPU time of a reset against that of a start
     Reset,
     /// Start with a seed file of 10,000 keys against one of 1,000
@@ -86,17 +93,19 @@ impl Benchmark {
                 "Encrypt of 256 B over AWS JSON, authorization enforced against open"
             }
             Benchmark::RequestLog => "Encrypt of 256 B over AWS JSON, request log on against off",
-            Benchmark::CreateAlias => "Durable writes: CreateAlias, one region of three nodes",
+            Benchmark::CreateKey => "Durable writes: CreateKey, three processes, against etcd",
             Benchmark::PendingRotation => {
                 "Last import answered, to PENDING_ROTATION at the primary"
             }
-            Benchmark::Memory => "Resident memory of the process per 10,000 keys",
+            Benchmark::Memory => "Resident memory: a cluster with keys against one without",
             Benchmark::Disk => "Disk space of three nodes in one process",
             Benchmark::Start => "Start of a cluster",
+            Benchmark::Idle => "`meridian up` without requests",
             Benchmark::LongReport => "The report of a long simulated run with faults",
             Benchmark::RefusedCalls => "`meridian test`: refused calls against answered ones",
             Benchmark::MillionCalls => "`meridian test`: memory of a long run",
             Benchmark::LongScenario => "A simulated scenario against one with a tenth of the steps",
+            Benchmark::Simulate => "`meridian simulate`: all cores against one thread",
             Benchmark::Reset => "Reset of an ephemeral cluster, three regions of three nodes",
             Benchmark::Seed => "`meridian up` with a seed file against a tenth of the keys",
             Benchmark::ActiveFaults => "Encrypt with many faults in another region against one",
@@ -117,15 +126,17 @@ impl Benchmark {
             Benchmark::DecryptJson => json_wire::decrypt(effort, report).await,
             Benchmark::EncryptEnforced => enforcement::run(effort, report).await,
             Benchmark::RequestLog => request_log::run(effort, report).await,
-            Benchmark::CreateAlias => create_alias::run(effort, report).await,
+            Benchmark::CreateKey => create_key::run(effort, report).await,
             Benchmark::PendingRotation => pending_rotation::run(effort, report).await,
-            Benchmark::Memory => memory::run(report).await,
+            Benchmark::Memory => memory::run(effort, report).await,
             Benchmark::Disk => disk::run(report).await,
             Benchmark::Start => start::run(effort, report).await,
+            Benchmark::Idle => idle::run(effort, report).await,
             Benchmark::LongReport => long_report::run(effort, report).await,
             Benchmark::RefusedCalls => test_run::refused(effort, report).await,
             Benchmark::MillionCalls => test_run::memory(effort, report).await,
             Benchmark::LongScenario => long_scenario::run(effort, report).await,
+            Benchmark::Simulate => simulate::run(effort, report).await,
             Benchmark::Reset => reset::run(effort, report).await,
             Benchmark::Seed => seed::run(effort, report).await,
             Benchmark::ActiveFaults => active_faults::run(effort, report).await,

@@ -186,7 +186,9 @@ def test_the_status_tells_how_each_region_is(tmp_path):
         assert told["regions_without_seed"] == []
         eu = told["regions"][1]
         assert (eu["region"], eu["faults"], eu["clock_offset_ms"]) == (EU, 1, 36 * 3_600_000)
-        assert eu["nodes"] == [{"id": id, "reachable": True} for id in (1, 2, 3)]
+        version = subprocess.check_output([binary(), "--version"], text=True).split()[1]
+        node = {"reachable": True, "version": version}
+        assert eu["nodes"] == [{"id": id, **node} for id in (1, 2, 3)]
         cluster.heal()
         eventually(lambda: run("status")[0], 0)
 

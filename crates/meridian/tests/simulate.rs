@@ -38,31 +38,38 @@ fn many_seeds_have_one_digest_and_the_figures_of_all() {
     let (once, again) = (simulate(&arguments), simulate(&arguments[..4]));
     let short = String::from_utf8_lossy(&again.stdout);
     let lines: Vec<&str> = short.lines().collect();
-    assert_eq!(lines.len(), 2, "{short}");
-    assert!(lines[1].starts_with("no guarantee was violated"), "{short}");
+    assert_eq!(lines.len(), 3, "{short}");
+    assert!(lines[2].starts_with("no guarantee was violated"), "{short}");
     assert_eq!(digest(&once), digest(&again));
     let text = String::from_utf8_lossy(&once.stdout).into_owned();
-    for part in [title("R7 convergence"), "node crash", "RotateKeyOnDemand"] {
+    for part in [
+        title("R7 convergence"),
+        "node crash",
+        "RotateKeyOnDemand",
+        "3 runs in",
+    ] {
         assert!(text.contains(part), "no {part} in:\n{text}");
     }
-    let speed = String::from_utf8_lossy(&once.stderr);
-    assert!(speed.contains("3 runs in"), "{speed}");
 }
 
 #[test]
-fn the_output_is_the_same_on_any_number_of_threads_and_every_time() {
+fn all_output_but_the_speed_is_the_same_on_any_number_of_threads_and_every_time() {
     let on = |jobs: &str, format: &str| {
         let seeds = ["--seeds", "8", "--first-seed", "30", "--verbose"];
         let output = simulate(&[&seeds[..], &["--jobs", jobs, "--output", format]].concat());
         assert!(output.status.success());
         output
     };
-    let one = on("1", "table");
+    let without_speed = |jobs: &str| {
+        let text = String::from_utf8(on(jobs, "table").stdout).expect("UTF-8");
+        let speed = text.lines().find(|line| line.starts_with("8 runs in"));
+        let speed = speed.expect("a line has the speed");
+        assert!(speed.contains(&format!("on {jobs} thread")), "{speed}");
+        text.replace(speed, "")
+    };
+    let one = without_speed("1");
     for jobs in ["3", "8", "8"] {
-        let many = on(jobs, "table");
-        let speed = String::from_utf8_lossy(&many.stderr);
-        assert!(speed.contains(&format!("on {jobs} threads")), "{speed}");
-        assert_eq!(many.stdout, one.stdout, "on {jobs} threads");
+        assert_eq!(without_speed(jobs), one, "on {jobs} threads");
     }
     let [one, many] = ["1", "3"].map(|jobs| {
         let mut document: serde_json::Map<String, serde_json::Value> =

@@ -248,14 +248,11 @@ fn many(args: &SimulateArgs, console: Console) -> anyhow::Result<()> {
     }
     let per_second = batch.runs as f64 / took;
     let faster = batch.virtual_ms as f64 / 1000.0 / took;
-    if !console.is_json() {
-        // On standard error, so that standard output is the same every time.
-        Console::beside_a_program().say(format!(
-            "{} in {took:.1} s on {}: {per_second:.0} per second, {faster:.0} times as fast as real time",
-            counted(batch.runs, "run"),
-            counted(args.threads(), "thread")
-        ));
-    }
+    console.say(format!(
+        "{} in {took:.1} s: {per_second:.0} per second, {faster:.0} times as fast as real time, on {}",
+        counted(batch.runs, "run"),
+        counted(args.threads(), "thread")
+    ));
     console.say(format!("digest {}", batch.digest()));
     console.document(&document(&batch, per_second, faster, broken.as_ref()));
     if let Some(report) = broken {

@@ -1,5 +1,5 @@
-//! Everything that one region sends to another goes through [`Links`]. `faulty.rs` wraps it to
-//! inject faults.
+//! Everything that one region sends to another goes through [`Links`]. `fault_injection.rs` wraps
+//! it to inject faults.
 
 use std::sync::Arc;
 use std::time::Duration;

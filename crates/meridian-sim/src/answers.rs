@@ -52,7 +52,10 @@ impl World {
     /// A client hears the answer of its call.
     pub(crate) fn client_hears(&mut self, call: u64) {
         let Some(Call {
-            staleness, ended, ..
+            staleness,
+            ended,
+            effects,
+            ..
         }) = self.calls.remove(&call).map(|it| *it)
         else {
             return;
@@ -67,6 +70,7 @@ impl World {
             return;
         };
         let operation = waiting.planned.request.operation();
+        let by_fault = effects.refuse.is_some();
         let ends = self.coverage.ends.entry(operation).or_default();
         match ended {
             Ok(response) => {
@@ -77,7 +81,7 @@ impl World {
             }
             Err(error) if !error.may_be_repeated() => {
                 ends.failed += 1;
-                self.failed(call, &waiting, error.cause());
+                self.failed(call, &waiting, error.cause(), by_fault);
                 if operation == Operation::Decrypt {
                     self.think_of_next(client, &waiting);
                 }
@@ -85,7 +89,7 @@ impl World {
             }
             Err(error) => {
                 ends.failed += 1;
-                self.failed(call, &waiting, error.cause());
+                self.failed(call, &waiting, error.cause(), by_fault);
                 self.repeat_or_go_on(client, waiting);
             }
         }
@@ -128,7 +132,7 @@ impl World {
         };
     }
 
-    pub(crate) fn failed(&mut self, call: u64, waiting: &PendingCall, code: &str) {
+    pub(crate) fn failed(&mut self, call: u64, waiting: &PendingCall, code: &str, by_fault: bool) {
         self.log
             .note(self.now_ms, "fail", &[call, code.len() as u64], || {
                 format!("request {call}: {code}")
@@ -142,7 +146,7 @@ impl World {
             at_ms: self.now_ms,
             call,
             code: code.to_owned(),
-            by_fault: false,
+            by_fault,
             sound: self.was_sound(waiting),
         });
     }
@@ -240,7 +244,7 @@ impl World {
                     Ok(response) => {
                         self.succeeded(call, &waiting, response, &Staleness::default());
                     }
-                    Err(error) => self.failed(call, &waiting, error.code.name()),
+                    Err(error) => self.failed(call, &waiting, error.code.name(), false),
                 }
             }
         }

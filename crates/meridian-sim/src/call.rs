@@ -25,7 +25,7 @@ pub(crate) struct Call {
     may_lag: bool,
     /// How old the view is that answers it.
     pub(crate) staleness: Staleness,
-    effects: CallEffects,
+    pub(crate) effects: CallEffects,
     pub(crate) ended: Option<CallResult>,
 }
 

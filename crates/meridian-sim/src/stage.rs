@@ -193,7 +193,8 @@ impl World {
             }
             Err(error) => {
                 if act.judged {
-                    self.failed(call, &act.waiting, error.cause());
+                    let by_fault = served.effects.refuse.is_some();
+                    self.failed(call, &act.waiting, error.cause(), by_fault);
                 }
                 CallEnd::Error {
                     code: error.cause().to_owned(),

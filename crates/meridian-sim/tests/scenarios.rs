@@ -395,3 +395,19 @@ fn a_custom_key_store_is_not_simulated() {
     let refusal = perform(&scenario(story), &RunOptions::default()).err();
     assert!(refusal.is_some_and(|it| it.to_string().contains("run on a live cluster")));
 }
+
+#[test]
+fn an_injected_error_violates_no_guarantee_whatever_its_code() {
+    for code in ["InvalidCiphertextException", "IncorrectKeyException"] {
+        let timeline = format!(
+            "timeline:
+  - {{region: eu-west-1, call: {{encrypt: {{key: plain, as: text}}}}}}
+  - {{step: refusal, fault: {{calls: {{region: eu-west-1, operation: Decrypt}}, refuse: {{code: {code}}}}}}}
+  - {{region: eu-west-1, call: {{decrypt: {{ciphertext: text}}}}, expect: {{error: {code}}}}}
+  - {{heal: refusal}}
+"
+        );
+        let outcome = outcome(&timeline, 1);
+        assert!(outcome.is_met(), "{code}: {:?}", outcome.unmet);
+    }
+}

@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import json
 import shutil
-import socket
 import subprocess
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
 from calls import eventually
 from cluster import STOP_S, Cluster, binary
-from node_processes import meridian
+from node_processes import ReservedPorts, meridian
 
 NODES_MAX = 5
 
@@ -126,7 +124,7 @@ class Processes:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self._nodes: list[Node] = []
-        self._ports: list[socket.socket] = []
+        self._ports = ReservedPorts()
 
     def create_secrets(self, directory: str, *regions: str) -> None:
         flags = ("--regions", ",".join(regions), "--nodes-per-region", str(NODES_MAX))
@@ -134,15 +132,7 @@ class Processes:
         assert created.returncode == 0, created.stderr
 
     def free_port(self) -> int:
-        """On Linux, nobody else gets the port while its node is stopped."""
-        holder = socket.socket()
-        self._ports.append(holder)
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        port = holder.getsockname()[1]
-        if sys.platform != "linux":
-            holder.close()
-        return port
+        return self._ports.reserve()
 
     def nodes(self, region: str, *ids: int) -> list[Node]:
         nodes = [Node(self, region, it) for it in ids]
@@ -152,5 +142,4 @@ class Processes:
     def close(self) -> None:
         for node in self._nodes:
             node.kill()
-        for holder in self._ports:
-            holder.close()
+        self._ports.close()

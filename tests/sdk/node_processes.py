@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import socket
 import subprocess
-from contextlib import ExitStack
+import sys
 from pathlib import Path
 
 from calls import eventually
@@ -22,6 +22,28 @@ def create_secrets(directory: Path, *regions: str) -> Path:
     return directory
 
 
+class ReservedPorts:
+    """Ports that are bound but not listening: no other test gets them, and nodes can use them."""
+
+    def __init__(self) -> None:
+        self._sockets: list[socket.socket] = []
+
+    def reserve(self) -> int:
+        holder = socket.socket()
+        self._sockets.append(holder)
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        port = holder.getsockname()[1]
+        # Only Linux lets a node bind the port while this socket holds it.
+        if sys.platform != "linux":
+            holder.close()
+        return port
+
+    def close(self) -> None:
+        for holder in self._sockets:
+            holder.close()
+
+
 class NodeProcesses(Cluster):
     """Clients use the cluster endpoint of the first region's first node."""
 
@@ -31,10 +53,10 @@ class NodeProcesses(Cluster):
         self.secrets = secrets
         self.nodes = [(region, id + 1) for region, size in sizes.items() for id in range(size)]
         self.processes: dict[tuple[str, int], subprocess.Popen[bytes]] = {}
-        # Bound but not listening: no other test is given these ports, and nodes can still use them.
-        self._reserved = ExitStack()
-        self.port = self._reserve_port()
-        self._ports = {it: (self._reserve_port(), self._reserve_port()) for it in self.nodes}
+        self._reserved = ReservedPorts()
+        reserve = self._reserved.reserve
+        self.port = reserve()
+        self._ports = {it: (reserve(), reserve()) for it in self.nodes}
         peers = (
             f'[[regions.{region}]]\nid = {id}\naddress = "127.0.0.1:{ports[1]}"\n'
             for (region, id), ports in self._ports.items()
@@ -44,12 +66,6 @@ class NodeProcesses(Cluster):
         self.own_configs: dict[tuple[str, int], Path] = {}
         shared = f'allow_chaos = true\nfsync = "process-crash"\n{settings}\n'
         self.config.write_text(shared + "".join(peers))
-
-    def _reserve_port(self) -> int:
-        reserved = self._reserved.enter_context(socket.socket())
-        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reserved.bind(("127.0.0.1", 0))
-        return reserved.getsockname()[1]
 
     def peer_port(self, region: str, id: int) -> int:
         return self._ports[region, id][1]

@@ -86,6 +86,16 @@ impl Snapshot {
         Snapshot { key_files, ..self }
     }
 
+    /// Refuses to restore an enforcing cluster as an open one. `remedy` names the setting to use.
+    pub(crate) fn check_enforcement(&self, is_enforced: bool, remedy: &str) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            is_enforced || !self.is_enforced,
+            "the saved cluster enforced authorization, and a snapshot does not include the users \
+             of the seed file: {remedy}"
+        );
+        Ok(())
+    }
+
     pub(crate) fn states(&self) -> States {
         let states = self.regions.iter().map(|it| it.state.clone());
         states.map(|it| (it.name().clone(), it)).collect()

@@ -13,6 +13,7 @@ use meridian_kms::RegionName;
 use meridian_proto::node::v1;
 use tokio::time::{Instant, timeout};
 
+use crate::background::leadership::until_leading;
 use crate::members::follow;
 use crate::members::survey::describe;
 use crate::peers::directory::Directory;
@@ -50,7 +51,7 @@ impl Announcements {
 pub async fn run(node: Arc<RaftNode>, announcements: Arc<Announcements>) {
     let announcing = async {
         let mut status = node.watch_status();
-        while status.wait_for(|it| it.is_leader()).await.is_ok() {
+        while until_leading(&mut status).await {
             announce(&node).await;
             tokio::time::sleep(EVERY).await;
         }

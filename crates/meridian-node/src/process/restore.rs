@@ -61,12 +61,7 @@ impl Snapshot {
             region: &config.region,
         };
         let (access, _) = Access::read(config.seed_file.as_deref(), &placement, None)?;
-        ensure!(
-            access.is_enforced() || !self.is_enforced,
-            "the saved cluster enforced authorization, and a snapshot does not include the users \
-             of the seed file: set seed_file to the same file"
-        );
-        Ok(())
+        self.check_enforcement(access.is_enforced(), "set seed_file to the same file")
     }
 }
 

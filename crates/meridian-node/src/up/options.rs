@@ -137,11 +137,9 @@ impl UpOptions {
         }
         if snapshot.is_enforced {
             let seed = self.read_seed()?;
-            ensure!(
-                seed.is_some_and(|it| matches!(it.authorization, Authorization::Enforced)),
-                "the saved cluster enforced authorization, and a snapshot does not include the \
-                 users of the seed file: pass the same file with --seed-file"
-            );
+            let is_enforced =
+                seed.is_some_and(|it| matches!(it.authorization, Authorization::Enforced));
+            snapshot.check_enforcement(is_enforced, "pass the same file with --seed-file")?;
         }
         Ok(())
     }

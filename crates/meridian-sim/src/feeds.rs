@@ -50,7 +50,7 @@ impl World {
             };
             if self.propose(region, node, change, origin).is_err() {
                 let feeding = &mut self.groups[region].nodes[node].feeding[peer];
-                feeding.acknowledgement_ended(&positions);
+                feeding.acknowledgement_failed(&positions, now_ms);
             }
         }
         loop {

@@ -189,11 +189,15 @@ impl World {
                     session,
                     positions,
                 },
-                _,
+                committed,
             ) => {
+                let now_ms = self.now_ms.unsigned_abs();
                 let it = &mut self.groups[region].nodes[node];
                 if it.session == session && it.leads {
-                    it.feeding[peer].acknowledgement_ended(&positions);
+                    match committed {
+                        Some(_) => it.feeding[peer].acknowledgement_ended(&positions),
+                        None => it.feeding[peer].acknowledgement_failed(&positions, now_ms),
+                    }
                     self.feed(region, node, peer);
                 }
             }

@@ -21,14 +21,32 @@ pub const BATCHES_IN_FLIGHT_MAX: usize = 8;
 /// Acknowledgements are committed together: at the latest after this time.
 const ACKNOWLEDGE_AFTER_MS: u64 = 20;
 
-/// Pause after a failed push, doubled with every further one.
+/// Pause after a failed push or commit, doubled with every further one.
 const RETRY_FIRST_MS: u64 = 50;
 const RETRY_MAX_MS: u64 = 1000;
 
-/// One leader's progress with one peer.
+/// The next pause after a failure.
 #[derive(Clone, Debug)]
+struct Backoff(u64);
+
+impl Default for Backoff {
+    fn default() -> Backoff {
+        Backoff(RETRY_FIRST_MS)
+    }
+}
+
+impl Backoff {
+    fn next_ms(&mut self) -> u64 {
+        let pause_ms = self.0;
+        self.0 = (pause_ms * 2).min(RETRY_MAX_MS);
+        pause_ms
+    }
+}
+
+/// One leader's progress with one peer.
+#[derive(Clone, Debug, Default)]
 pub struct Feeding {
-    /// The peer has answered this leader.
+    /// The peer has answered this leader, and the commit of that answer has not failed.
     is_answered: bool,
     in_flight: BTreeSet<u64>,
     batches: usize,
@@ -39,7 +57,8 @@ pub struct Feeding {
     committing: BTreeSet<u64>,
     commit_at_ms: Option<u64>,
     resume_at_ms: Option<u64>,
-    retry_ms: u64,
+    push_backoff: Backoff,
+    commit_backoff: Backoff,
 }
 
 /// What a peer has acknowledged.
@@ -48,22 +67,6 @@ pub struct Acknowledgement {
     pub positions: Vec<u64>,
     /// What it says of itself.
     pub standing: Standing,
-}
-
-impl Default for Feeding {
-    fn default() -> Feeding {
-        Feeding {
-            is_answered: false,
-            in_flight: BTreeSet::new(),
-            batches: 0,
-            acknowledged: BTreeSet::new(),
-            standing: Standing::default(),
-            committing: BTreeSet::new(),
-            commit_at_ms: None,
-            resume_at_ms: None,
-            retry_ms: RETRY_FIRST_MS,
-        }
-    }
 }
 
 impl Feeding {
@@ -128,7 +131,7 @@ impl Feeding {
         let counts = |it: &Standing| it.acknowledges(positions);
         if let Some(standing) = answer.filter(counts) {
             self.is_answered = true;
-            self.retry_ms = RETRY_FIRST_MS;
+            self.push_backoff = Backoff::default();
             self.acknowledged.extend(positions);
             // Answers may overtake each other, but a region that was put back begins anew.
             if self.standing.is_unsure || standing.at >= self.standing.at {
@@ -141,8 +144,7 @@ impl Feeding {
             };
             self.commit_at_ms.get_or_insert(commit_at_ms);
         } else {
-            self.resume_at_ms = Some(now_ms + self.retry_ms);
-            self.retry_ms = (self.retry_ms * 2).min(RETRY_MAX_MS);
+            self.resume_at_ms = Some(now_ms + self.push_backoff.next_ms());
         }
     }
 
@@ -165,9 +167,22 @@ impl Feeding {
         })
     }
 
-    /// The commit of an acknowledgement has ended, well or not; if not, the
-    /// facts are pushed again, which is harmless.
+    /// An acknowledgement was committed.
     pub fn acknowledgement_ended(&mut self, positions: &[u64]) {
+        self.stop_committing(positions);
+        self.commit_backoff = Backoff::default();
+    }
+
+    /// An acknowledgement was not committed, or perhaps not. Its facts are pushed again after a
+    /// pause, which is harmless. So is a greeting: only its committed answer tells a region that it
+    /// was restored from a backup.
+    pub fn acknowledgement_failed(&mut self, positions: &[u64], now_ms: u64) {
+        self.stop_committing(positions);
+        self.is_answered &= !positions.contains(&GREETING);
+        self.resume_at_ms = Some(now_ms + self.commit_backoff.next_ms());
+    }
+
+    fn stop_committing(&mut self, positions: &[u64]) {
         for position in positions {
             self.committing.remove(position);
         }
@@ -272,12 +287,26 @@ mod tests {
         let acknowledged = feeding.acknowledgement(25).unwrap();
         assert_eq!(acknowledged.positions, positions);
         assert_eq!(next(&mut feeding, &mut us, 30), None, "it is committing");
-        feeding.acknowledgement_ended(&positions);
-        assert_eq!(
-            next(&mut feeding, &mut us, 30),
-            Some(positions),
-            "the commit did not work"
-        );
+        feeding.acknowledgement_failed(&positions, 30);
+        assert_eq!(next(&mut feeding, &mut us, 80), Some(positions));
+    }
+
+    #[test]
+    fn a_greeting_is_retried_with_backoff_until_its_answer_is_committed() {
+        let mut us = us_with_a_fact_due();
+        let mut feeding = Feeding::default();
+        let (mut now, mut pauses) = (0, Vec::new());
+        for _ in 0..3 {
+            assert_eq!(next(&mut feeding, &mut us, now), Some(vec![GREETING]));
+            feeding.pushed(&[GREETING], Some(Standing::default()), now);
+            let acknowledged = feeding.acknowledgement(now).unwrap();
+            feeding.acknowledgement_failed(&acknowledged.positions, now);
+            assert_eq!(next(&mut feeding, &mut us, now), None);
+            let resume = feeding.wake_at_ms().unwrap();
+            pauses.push(resume - now);
+            now = resume;
+        }
+        assert_eq!(pauses, [50, 100, 200]);
     }
 
     #[test]

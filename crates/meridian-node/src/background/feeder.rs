@@ -21,6 +21,9 @@ use crate::background::leadership::while_leading;
 use crate::peers::links::{LinkError, Links};
 use crate::state::raft_node::RaftNode;
 
+/// Pause before the accounts are proposed again.
+const RETRY: Duration = Duration::from_millis(100);
+
 /// What sending facts needs.
 #[derive(Clone)]
 pub struct Feeder {
@@ -44,7 +47,9 @@ async fn feed_all(feeder: &Feeder) {
         for places in all.iter() {
             if fed.insert(places.region.clone()) {
                 let (feeder, peer) = (feeder.clone(), places.region.clone());
-                feeders.spawn(async move { feed(&feeder, &peer).await });
+                feeders.spawn(async move {
+                    tokio::join!(tell_accounts(&feeder.node, &peer), feed(&feeder, &peer))
+                });
             }
         }
         if regions.changed().await.is_err() {
@@ -63,7 +68,6 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
     let mut feeding = Feeding::default();
     let began = Instant::now();
     let now_ms = || u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-    tell_accounts(node, peer).await;
     loop {
         let region = views.borrow_and_update().clone();
         let withholding = node.faults.withholding();
@@ -85,9 +89,12 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
             }
             () = node.faults.until(|set, now| set.withholding(now) != withholding),
                 if !withholding.is_empty() => {}
-            Some(positions) = commits.next(), if !commits.is_empty() => {
-                let positions: Vec<u64> = positions;
-                feeding.acknowledgement_ended(&positions);
+            Some(ended) = commits.next(), if !commits.is_empty() => {
+                let (positions, is_committed): (Vec<u64>, bool) = ended;
+                match is_committed {
+                    true => feeding.acknowledgement_ended(&positions),
+                    false => feeding.acknowledgement_failed(&positions, now_ms()),
+                }
             }
             () = tokio::time::sleep_until(wake_at.unwrap_or_else(Instant::now)),
                 if wake_at.is_some() =>
@@ -103,12 +110,21 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
 /// The peer may have been founded after IAM was used: whoever begins to feed it tells it of all
 /// accounts. It costs little if it knows them.
 async fn tell_accounts(node: &RaftNode, peer: &RegionName) {
-    let is_home = *node.directory.home() == node.region;
-    if is_home && node.barrier().await && !node.view.applied().accounts().is_empty() {
-        let told = node.propose(Change::TellAccounts(peer.clone())).await;
-        if let Err(error) = told {
-            tracing::debug!(%peer, ?error, "cannot replicate the accounts: the next leader will retry");
+    if *node.directory.home() != node.region {
+        return;
+    }
+    // A node can lead and still be refused, for example before its clock has been checked.
+    loop {
+        if node.barrier().await {
+            if node.view.applied().accounts().is_empty() {
+                return;
+            }
+            match node.propose(Change::TellAccounts(peer.clone())).await {
+                Ok(_) => return,
+                Err(error) => tracing::debug!(%peer, ?error, "cannot replicate the accounts"),
+            }
         }
+        tokio::time::sleep(RETRY).await;
     }
 }
 
@@ -149,21 +165,21 @@ fn summary_of(region: &Region, about: &About) -> FactSummary {
     FactSummary::new(names, ends, &about.held, &about.waiting)
 }
 
-/// Commits what the peer has acknowledged. If that fails, the facts are sent again, which is
-/// harmless.
+/// Proposes what the peer has acknowledged. Returns the positions, and whether they were committed.
 async fn acknowledge(
     node: &RaftNode,
     peer: &RegionName,
     acknowledged: Acknowledgement,
-) -> Vec<u64> {
+) -> (Vec<u64>, bool) {
     let positions = acknowledged.positions;
     let change = Change::FeedAcknowledged {
         peer: peer.clone(),
         positions: positions.clone(),
         standing: acknowledged.standing,
     };
-    if let Err(error) = node.propose(change).await {
+    let result = node.propose(change).await;
+    if let Err(error) = &result {
         tracing::debug!(%peer, ?error, "acknowledgement not committed");
     }
-    positions
+    (positions, result.is_ok())
 }

@@ -6,6 +6,7 @@
 //! Each step of a key waits for a Raft commit. Keys do not depend on each other, so many are under
 //! way at once, and their steps share commits and disk flushes.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use futures::stream::FuturesOrdered;
 use meridian_api::CallError;
 use meridian_crypto::KeySpec;
 use meridian_kms::{
-    AccountId, Change, Chosen, Grant, Key, KeyRef, Region, RegionName, Request, Response,
+    AccountId, Change, Chosen, Grant, Key, KeyId, KeyRef, Region, RegionName, Request, Response,
 };
 use meridian_proto::v1::{
     CreateAliasRequest, EnableKeyRotationRequest, ImportKeyMaterialRequest,
@@ -80,6 +81,25 @@ pub fn is_temporary(error: &anyhow::Error) -> bool {
     call_failed.is_some_and(CallError::may_be_repeated)
 }
 
+/// Whether an error of [`put_all`] is about a replica of another region's key.
+pub fn is_about_replica(error: &anyhow::Error) -> bool {
+    let key = error.downcast_ref::<FailedKey>();
+    key.is_some_and(|it| it.is_replica)
+}
+
+/// The context of an error.
+#[derive(Debug)]
+struct FailedKey {
+    id: KeyId,
+    is_replica: bool,
+}
+
+impl fmt::Display for FailedKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "seeding key {}", self.id)
+    }
+}
+
 async fn put_one(key: &SeededKey, kms: &NodeKms, long_plan: &Mutex<()>) -> anyhow::Result<()> {
     let account: AccountId = key.account.parse().context("an account was checked")?;
     let putting = KeySeeder {
@@ -89,7 +109,10 @@ async fn put_one(key: &SeededKey, kms: &NodeKms, long_plan: &Mutex<()>) -> anyho
         long_plan,
     };
     let put = putting.put().await;
-    put.with_context(|| format!("seeding key {}", key.id))
+    put.with_context(|| FailedKey {
+        id: key.id,
+        is_replica: key.region != kms.node().region,
+    })
 }
 
 /// One key on its way.

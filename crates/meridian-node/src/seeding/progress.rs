@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use meridian_kms::RegionName;
 use meridian_scenario::seed::Seed;
 use tokio::sync::watch;
@@ -37,6 +37,24 @@ enum Progress {
     Done,
     /// It has a key with other properties, or refuses one.
     Refuses(String),
+    /// The same for a replica.
+    RefusesReplica(String),
+}
+
+/// How seeding has ended, or `None` while it goes on. A replica that differs from the seed usually
+/// does because its primary key does, so its error waits for the other regions. The message then
+/// does not depend on which region is faster.
+fn outcome(regions: &BTreeMap<RegionName, Progress>) -> Option<Result<(), String>> {
+    let (mut is_waiting, mut replica_error) = (false, None);
+    for progress in regions.values() {
+        match progress {
+            Progress::Refuses(why) => return Some(Err(why.clone())),
+            Progress::RefusesReplica(why) => replica_error = replica_error.or(Some(why)),
+            Progress::Waits(_) => is_waiting = true,
+            Progress::Done => {}
+        }
+    }
+    (!is_waiting).then(|| replica_error.cloned().map_or(Ok(()), Err))
 }
 
 impl Seeding {
@@ -68,14 +86,9 @@ impl Seeding {
     pub async fn done(&self) -> anyhow::Result<usize> {
         let mut regions = self.regions.subscribe();
         loop {
-            let known = regions.borrow_and_update().clone();
-            for progress in known.values() {
-                if let Progress::Refuses(why) = progress {
-                    bail!("{why}");
-                }
-            }
-            if known.values().all(|it| *it == Progress::Done) {
-                return Ok(self.keys);
+            let ended = outcome(&regions.borrow_and_update());
+            if let Some(ended) = ended {
+                return ended.map(|()| self.keys).map_err(anyhow::Error::msg);
             }
             regions.changed().await.context("the cluster has stopped")?;
         }
@@ -98,6 +111,7 @@ impl Seeding {
                 region,
                 match key_seeder::is_temporary(&error) {
                     true => Progress::Waits(why),
+                    false if key_seeder::is_about_replica(&error) => Progress::RefusesReplica(why),
                     false => Progress::Refuses(why),
                 },
             );
@@ -130,7 +144,7 @@ impl Seeding {
             Progress::Waits(why) if is_news => {
                 tracing::info!(%region, why, "waiting for the keys of the seed file");
             }
-            Progress::Refuses(why) if is_news => {
+            Progress::Refuses(why) | Progress::RefusesReplica(why) if is_news => {
                 tracing::warn!(%region, why, "cannot create the keys of the seed file");
             }
             _ => {}
@@ -139,5 +153,28 @@ impl Seeding {
         if regions.values().all(|it| *it == Progress::Done) {
             *self.seed.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn outcome_of(eu: Progress, us: Progress) -> Option<Result<(), String>> {
+        let names = ["eu-west-1", "us-east-1"].map(|it| it.parse().unwrap());
+        outcome(&names.into_iter().zip([eu, us]).collect())
+    }
+
+    #[test]
+    fn an_error_of_a_replica_is_reported_only_if_no_primary_key_has_one() {
+        let waits = || Progress::Waits(String::new());
+        let replica = || Progress::RefusesReplica("replica".into());
+        let primary = || Progress::Refuses("primary".into());
+        let error = |why: &str| Some(Err(why.to_owned()));
+        assert_eq!(outcome_of(replica(), waits()), None);
+        assert_eq!(outcome_of(replica(), primary()), error("primary"));
+        assert_eq!(outcome_of(replica(), Progress::Done), error("replica"));
+        assert_eq!(outcome_of(waits(), primary()), error("primary"));
+        assert_eq!(outcome_of(Progress::Done, Progress::Done), Some(Ok(())));
     }
 }

@@ -69,6 +69,8 @@ enum Job {
     Forget {
         tree: String,
     },
+    /// Its sender is dropped when all earlier jobs are done.
+    Flush(oneshot::Sender<()>),
 }
 
 /// What a tree holds, once this process has read or written it.
@@ -163,6 +165,15 @@ impl StateStore {
         end.await.map_err(|_| gone())?
     }
 
+    /// Waits for the saves that have begun. A process that exits during one leaves no usable state,
+    /// and its next start has to replay the log.
+    pub async fn flush(&self) {
+        let (sender, dropped) = oneshot::channel();
+        // A closed database drops the job at once.
+        let _ = self.0.send(Job::Flush(sender));
+        let _ = dropped.await;
+    }
+
     /// Saves each newest snapshot, if the one before is saved.
     pub(crate) async fn follow(
         &self,
@@ -239,6 +250,7 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
                     tracing::warn!(%error, tree, "removing a state");
                 }
             }
+            Job::Flush(sender) => drop(sender),
         }
     }
 }

@@ -35,6 +35,9 @@ const RESTART_PAUSE: Duration = Duration::from_millis(200);
 /// How long one that did not start waits before it tries again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// How long a stopping process waits for a state that is being saved.
+const STATE_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
+
 /// The nodes of this process.
 pub struct RunningNodes {
     pub(crate) process: Process,
@@ -262,6 +265,10 @@ impl RunningNodes {
             self.stop_observers().await;
             let mut servers = std::mem::take(&mut *lock(&self.servers));
             servers.shutdown().await;
+            if let Some(store) = &self.process.state_store {
+                // The logs have everything, so an unfinished save only makes the next start slower.
+                let _ = tokio::time::timeout(STATE_FLUSH_TIMEOUT, store.flush()).await;
+            }
         })
     }
 }

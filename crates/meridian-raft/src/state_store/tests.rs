@@ -4,6 +4,8 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use futures::FutureExt as _;
+
 use super::*;
 use crate::machine::{Record, State};
 use crate::record::tests::id;
@@ -98,6 +100,47 @@ async fn the_state_saved_last_comes_back() {
         0,
         "sled syncs and deletes none"
     );
+}
+
+/// A state that is written only when the test allows it.
+struct SlowState(Mutex<mpsc::Receiver<()>>);
+
+impl State for SlowState {
+    fn changed_records(&self, _: Option<&Self>, each: &mut dyn FnMut(Vec<u8>, Option<Vec<u8>>)) {
+        self.0.lock().unwrap().recv().unwrap();
+        each(b"key".to_vec(), Some(b"value".to_vec()));
+    }
+
+    fn from_records(_: &[Record]) -> anyhow::Result<Self> {
+        anyhow::bail!("it is read as a map")
+    }
+}
+
+#[tokio::test]
+#[allow(
+    clippy::await_holding_lock,
+    reason = "nobody else on this runtime wants it"
+)]
+async fn a_flush_waits_for_a_save_whose_node_has_stopped() {
+    let _alone = alone();
+    let directory = tempfile::tempdir().unwrap();
+    let store = StateStore::open(&directory.path().join("states")).unwrap();
+    store.flush().await;
+
+    let (allow, allowed) = mpsc::channel();
+    let slow = Arc::new(Snapshot {
+        meta: snapshot(1, &Map::new()).meta.clone(),
+        state: Arc::new(SlowState(Mutex::new(allowed))),
+    });
+    assert!(store.save(TREE, LIFE, slow).now_or_never().is_none());
+    let mut flush = Box::pin(store.flush());
+    assert!((&mut flush).now_or_never().is_none());
+    allow.send(()).unwrap();
+    flush.await;
+    drop(store);
+    let store = StateStore::open(&directory.path().join("states")).unwrap();
+    let saved = Map::from([(b"key".to_vec(), b"value".to_vec())]);
+    assert_eq!(loaded(&store, LIFE), Some((1, saved)));
 }
 
 #[test]

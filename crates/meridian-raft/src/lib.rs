@@ -12,6 +12,7 @@
 //! [`Machine::apply`], many entries at a time → the outcome returns to the proposer.
 
 mod catch_up;
+mod compaction;
 mod config;
 mod disk_faults;
 mod engine;
@@ -41,6 +42,7 @@ mod snapshots;
 mod state_machine;
 mod state_store;
 mod status;
+mod status_watch;
 mod storage;
 #[cfg(test)]
 mod suite;

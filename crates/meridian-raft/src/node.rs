@@ -15,10 +15,11 @@ use std::time::Duration;
 use anyhow::Context;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::{Config, RaftMetrics, SnapshotPolicy};
+use openraft::{Config, SnapshotPolicy};
 use tokio::task::JoinHandle;
 
 use crate::catch_up::CatchUp;
+use crate::compaction::{shorten_log, take_snapshots};
 use crate::engine::{Change, Stored};
 use crate::failure::Failure;
 use crate::founding::found;
@@ -32,11 +33,11 @@ use crate::router::Router;
 use crate::runtime::{self, blocking, watch};
 use crate::snapshots::Snapshots;
 use crate::state_machine::StateMachine;
-use crate::state_store::at_low_priority;
+use crate::status_watch::{StatusSources, watch_status};
 use crate::storage::Storage;
-use crate::types::{LogId, Types};
-use crate::writer::{STALL_MAX, Waiter, Writer};
-use crate::{Compaction, GroupConfig, Status, Transport};
+use crate::types::Types;
+use crate::writer::STALL_MAX;
+use crate::{GroupConfig, Status, Transport};
 
 /// openraft, instantiated.
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
@@ -59,7 +60,7 @@ pub struct Node {
     pub(crate) applied: watch::Receiver<u64>,
     pub(crate) status: watch::Receiver<Status>,
     leader: watch::Receiver<Status>,
-    picture: StatusSources,
+    sources: StatusSources,
     snapshots: Arc<Snapshots>,
     stopping: Arc<AtomicBool>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
@@ -160,12 +161,12 @@ impl Node {
 
         let catch_up = CatchUp::new(&config, &log, writer.clone(), behind);
         let catch_up = Arc::new(catch_up);
-        let picture = StatusSources {
+        let sources = StatusSources {
             log: log.clone(),
             writer,
             applied: applied.clone(),
         };
-        let first = picture.of(&raft.metrics().borrow_watched());
+        let first = sources.of(&raft.metrics().borrow_watched());
         let (leader_sender, leader) = watch::channel(first.clone());
         let (status_sender, status) = watch::channel(first);
         let node = Arc::new(Self {
@@ -173,7 +174,7 @@ impl Node {
                 node_id: config.node_id,
                 raft: raft.clone(),
                 log,
-                writer: picture.writer.clone(),
+                writer: sources.writer.clone(),
                 catch_up: Arc::clone(&catch_up),
                 recovery: Arc::clone(&recovery),
                 router: Arc::clone(&router),
@@ -184,13 +185,13 @@ impl Node {
             applied,
             status,
             leader,
-            picture: picture.clone(),
+            sources: sources.clone(),
             snapshots: Arc::clone(&snapshots),
             stopping: Arc::default(),
             tasks: Mutex::default(),
             writer_ended: Mutex::new(Some(ended)),
         });
-        let writer = node.picture.writer.clone();
+        let writer = node.sources.writer.clone();
         node.spawn(end_core(raft.clone(), writer.failure().clone()));
         node.spawn(async move { writer.watch_disk().await });
         router.read_log(&raft).await;
@@ -202,14 +203,14 @@ impl Node {
         node.spawn(watch_status(
             raft.clone(),
             Arc::clone(&node.catch_up),
-            picture,
+            sources,
             status_sender,
             leader_sender,
         ));
         node.spawn(take_snapshots(raft.clone(), due));
         if config.directory.is_some() {
             let log = node.inbox.log.clone();
-            let writer = node.picture.writer.clone();
+            let writer = node.sources.writer.clone();
             node.spawn(shorten_log(
                 Arc::clone(&snapshots),
                 log,
@@ -252,9 +253,9 @@ impl Node {
         tasks.push(runtime::spawn(task));
     }
 
-    /// The node's picture of its group right now.
+    /// The node's status right now.
     pub fn status(&self) -> Status {
-        self.picture.of(&self.raft.metrics().borrow_watched())
+        self.sources.of(&self.raft.metrics().borrow_watched())
     }
 
     /// As [`status_watch`](Node::status_watch), but it wakes only when the term or the leader
@@ -283,7 +284,7 @@ impl Node {
             }
             // A core that has failed is as stopped as it can be.
             drop(self.raft.shutdown().await);
-            self.picture.writer.stop().await;
+            self.sources.writer.stop().await;
             let ended = self
                 .writer_ended
                 .lock()
@@ -328,85 +329,6 @@ fn raft_config(config: &GroupConfig) -> anyhow::Result<Config> {
     Ok(raft_config.validate()?)
 }
 
-/// Where the parts of a [`Status`] come from.
-#[derive(Clone)]
-struct StatusSources {
-    log: Log,
-    writer: Writer,
-    applied: watch::Receiver<u64>,
-}
-
-impl StatusSources {
-    fn of(&self, metrics: &RaftMetrics<Types>) -> Status {
-        let running = metrics.running_state.as_ref();
-        // A leader that was removed never hears of its successor.
-        let still_leads = |leader: &u64| *leader != metrics.id || metrics.state.is_leader();
-        Status {
-            node_id: metrics.id,
-            term: metrics.current_term,
-            leader: metrics.current_leader.filter(still_leads),
-            last_log: metrics.last_log_index.unwrap_or(0),
-            committed: metrics.local_committed.map_or(0, |id| id.index),
-            applied: *self.applied.borrow(),
-            snapshot: metrics.snapshot.map(|id| id.index),
-            purged: metrics.purged.map(|id| id.index),
-            log_bytes: self.log.bytes(),
-            syncs: self.writer.syncs(),
-            disk_full: self.writer.is_full(),
-            fatal: self
-                .writer
-                .failure()
-                .reason()
-                .or_else(|| running.err().map(ToString::to_string)),
-        }
-    }
-}
-
-async fn watch_status(
-    raft: Raft,
-    catch_up: Arc<CatchUp>,
-    picture: StatusSources,
-    status: watch::Sender<Status>,
-    leader: watch::Sender<Status>,
-) {
-    let mut metrics = raft.metrics();
-    loop {
-        let latest = metrics.borrow_watched().clone();
-        // Most changes of the metrics are heartbeats, for which nobody needs to wake up.
-        let next = picture.of(&latest);
-        leader.send_if_modified(|known| {
-            let old = std::mem::replace(known, next.clone());
-            (old.term, old.leader, &old.fatal) != (next.term, next.leader, &next.fatal)
-        });
-        status.send_if_modified(|status| std::mem::replace(status, next) != *status);
-        if let Err(error) = catch_up.on_metrics(&raft, &latest).await {
-            tracing::error!(%error, "cannot record that this node has caught up");
-        }
-        let failure = picture.writer.failure();
-        let failed = async {
-            match failure.reason() {
-                Some(_) => std::future::pending().await,
-                None => failure.reported().await,
-            }
-        };
-        tokio::select! {
-            biased;
-            changed = metrics.changed() => if changed.is_err() {
-                break;
-            },
-            _ = failed => {}
-        }
-    }
-    // The node's own stop ends this task first: the core has gone without saying why.
-    for sender in [&status, &leader] {
-        sender.send_modify(|status| {
-            let unknown = || "the Raft core has stopped".to_owned();
-            status.fatal.get_or_insert_with(unknown);
-        });
-    }
-    std::future::pending::<()>().await;
-}
-
 /// openraft waits for some writes only: until the next of those, a node whose disk has failed would
 /// stay, and lead.
 async fn end_core(raft: Raft, failure: Failure) {
@@ -414,52 +336,6 @@ async fn end_core(raft: Raft, failure: Failure) {
     // By itself, so that nobody can abort it: openraft panics in who waits for a core whose end
     // another began to wait for and has not seen. One that has ended already ends again.
     drop(runtime::spawn(async move { raft.shutdown().await }));
-}
-
-/// How long a request for a snapshot may go unheeded before it is repeated.
-const SNAPSHOT_RETRY: Duration = Duration::from_millis(200);
-
-async fn take_snapshots(raft: Raft, mut due: watch::Receiver<bool>) {
-    while due.wait_for(|due| *due).await.is_ok() {
-        if raft.trigger().snapshot().await.is_err() {
-            return;
-        }
-        // Dropped if another is being built: asked again until this one is begun.
-        let begun = due.wait_for(|due| !*due);
-        let _ = tokio::time::timeout(SNAPSHOT_RETRY, begun).await;
-    }
-}
-
-/// Writes the newest snapshot to the disk once the log since the last one there has become twice as
-/// long as it, and lets the log forget what is covered.
-async fn shorten_log(snapshots: Arc<Snapshots>, log: Log, writer: Writer, compaction: Compaction) {
-    let mut newest = snapshots.newest();
-    let mut appended_before = 0;
-    while newest.changed().await.is_ok() {
-        let Some(snapshot) = newest.borrow_and_update().clone() else {
-            continue;
-        };
-        let appended = log.appended_bytes();
-        let bytes = appended - appended_before;
-        let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
-        let covers = snapshot.meta.last_log_id;
-        let entries = index(covers) - index(snapshots.covered()).min(index(covers));
-        if bytes < 2 * snapshots.bytes_on_disk() || !compaction.is_due(bytes, entries) {
-            continue;
-        }
-        let store = Arc::clone(&snapshots);
-        let encode = move || at_low_priority(|| Ok(snapshot.spell()));
-        let written = blocking(move || store.write(covers, &encode()?)).await;
-        if let Err(error) = written {
-            tracing::warn!(%error, "cannot write a snapshot: the log will not be compacted until the next one");
-            continue;
-        }
-        appended_before = appended;
-        if let Some(upto) = log.release(snapshots.covered()) {
-            // It fails with the disk, and that ends the node.
-            drop(writer.write(Change::Purge(upto), Waiter::Nobody).await);
-        }
-    }
 }
 
 /// Stands for election, once a heartbeat, until there is a leader: the others may not be up yet.

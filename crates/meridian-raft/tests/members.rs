@@ -29,6 +29,30 @@ async fn a_node_that_has_founded_a_group_of_its_own_is_not_added() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn members_do_not_change_while_a_new_or_present_node_runs_an_old_release() {
+    let mut cluster = Cluster::ephemeral(3);
+    cluster.start_all().await;
+    cluster.propose("x").await;
+    let mut config = cluster.config(4);
+    config.members.insert(4);
+    config.joins = true;
+    cluster.start_with(config).await;
+
+    let leader = cluster.leader_of(&[1, 2, 3]).await;
+    for old in [4, leader % 3 + 1] {
+        cluster.set_old_release(&[old]);
+        let added = cluster.nodes[&leader].add_member(4, "there".into()).await;
+        assert_eq!(added, Err(MembershipError::OldRelease(old)));
+        assert_eq!(cluster.nodes[&leader].membership().role(4), None);
+    }
+    cluster.set_old_release(&[]);
+    let added = cluster.nodes[&leader].add_member(4, "there".into()).await;
+    assert!(added.is_ok(), "{added:?}");
+    cluster.stop(4).await;
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_founder_without_its_disk_founds_no_second_group_with_newly_configured_nodes() {
     let mut cluster = Cluster::ephemeral(3);
     cluster.start_all().await;

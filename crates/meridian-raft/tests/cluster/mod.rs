@@ -8,13 +8,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::{BoxFuture, select_all};
 use meridian_raft::{
-    Compaction, Fsync, Group, GroupConfig, Machine, NodeId, ProposeError, Record, State, Status,
-    Transport, TransportError,
+    Compaction, Fsync, Group, GroupConfig, HandleError, Machine, NodeId, ProposeError, Record,
+    State, Status, Transport, TransportError,
 };
 use tempfile::TempDir;
 
 /// Long enough for anything that will happen at all.
 pub const PATIENCE: Duration = Duration::from_secs(30);
+
+const LAST_KIND_OF_OLD_RELEASE: u32 = 6;
 
 /// Every entry applied, in order; the outcome is the entry with its number.
 #[derive(Clone, Debug, Default)]
@@ -82,6 +84,8 @@ pub struct Router(Arc<Mutex<Wires>>);
 struct Wires {
     nodes: BTreeMap<NodeId, TapeGroup>,
     cut: BTreeSet<(NodeId, NodeId)>,
+    /// Nodes that know only the kinds of messages of release 909de28.
+    old_release: BTreeSet<NodeId>,
     /// Messages from one node that another has answered.
     answered: BTreeMap<(NodeId, NodeId), usize>,
 }
@@ -110,8 +114,13 @@ impl Transport for Link {
         _timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
         Box::pin(async move {
-            let refused =
-                |error: meridian_raft::HandleError| TransportError::Refused(error.to_string());
+            let refused = |error: HandleError| TransportError::Refused(error.to_string());
+            let is_old = self.router.0.lock().unwrap().old_release.contains(&target);
+            if is_old && kind > LAST_KIND_OF_OLD_RELEASE {
+                return Err(refused(HandleError::Malformed(format!(
+                    "unknown kind {kind}"
+                ))));
+            }
             let answer = self
                 .target(target)?
                 .handle(kind, payload)
@@ -201,6 +210,12 @@ impl Cluster {
             router: self.router.clone(),
         });
         Ok((Group::start(config, tape.clone(), link).await?, tape))
+    }
+
+    /// From now on exactly these nodes refuse the messages that release 909de28 does not know.
+    #[allow(dead_code, reason = "only the tests of members use it")]
+    pub fn set_old_release(&self, nodes: &[NodeId]) {
+        self.router.0.lock().unwrap().old_release = nodes.iter().copied().collect();
     }
 
     pub async fn start_all(&mut self) {

@@ -167,7 +167,8 @@ impl Feeding {
         })
     }
 
-    /// An acknowledgement was committed.
+    /// The commit of an acknowledgement has ended. What is still due is pushed again at once, so use
+    /// [`Feeding::acknowledgement_failed`] after an error.
     pub fn acknowledgement_ended(&mut self, positions: &[u64]) {
         self.stop_committing(positions);
         self.commit_backoff = Backoff::default();
@@ -287,7 +288,23 @@ mod tests {
         let acknowledged = feeding.acknowledgement(25).unwrap();
         assert_eq!(acknowledged.positions, positions);
         assert_eq!(next(&mut feeding, &mut us, 30), None, "it is committing");
-        feeding.acknowledgement_failed(&positions, 30);
+        feeding.acknowledgement_ended(&positions);
+        assert_eq!(
+            next(&mut feeding, &mut us, 30),
+            Some(positions),
+            "the commit did not work"
+        );
+    }
+
+    #[test]
+    fn a_fact_is_pushed_again_after_a_pause_if_the_commit_of_its_acknowledgement_fails() {
+        let mut us = us_with_a_fact_due();
+        let mut feeding = greeted(&mut us);
+        let positions = next(&mut feeding, &mut us, 0).unwrap();
+        feeding.pushed(&positions, Some(Standing::default()), 5);
+        let acknowledged = feeding.acknowledgement(25).unwrap();
+        feeding.acknowledgement_failed(&acknowledged.positions, 30);
+        assert_eq!(next(&mut feeding, &mut us, 79), None);
         assert_eq!(next(&mut feeding, &mut us, 80), Some(positions));
     }
 

@@ -165,8 +165,8 @@ impl StateStore {
         end.await.map_err(|_| gone())?
     }
 
-    /// Waits for the saves that have begun. A process that exits during one leaves no usable state,
-    /// and its next start has to replay the log.
+    /// Waits for the saves that have begun. A process that exits during a large one leaves no usable
+    /// state, and its next start has to replay the log.
     pub async fn flush(&self) {
         let (sender, dropped) = oneshot::channel();
         // A closed database drops the job at once.

@@ -47,7 +47,8 @@ impl RegionMachine {
         (machine, published)
     }
 
-    fn publish(&self) {
+    fn publish(&mut self) {
+        self.states.deduplicate(&mut self.region);
         let region = Arc::new(self.region.clone());
         self.states.update(&region);
         self.view.send_replace(region);
@@ -125,5 +126,64 @@ impl State for RegionState {
     fn from_records(records: &[Record]) -> anyhow::Result<Self> {
         let region = Region::from_records(records.iter().map(|(key, value)| (key, value)))?;
         Ok(RegionState(region))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use meridian_kms::{Change, Entry, Timestamp};
+
+    use super::*;
+
+    /// Two nodes of one region in one process.
+    fn machines() -> [RegionMachine; 2] {
+        let region = Region::new("us-east-1".parse().unwrap());
+        let states = Arc::new(RegionStates::default());
+        states.add(&Arc::new(region.clone()));
+        [(); 2].map(|()| RegionMachine {
+            region: region.clone(),
+            view: watch::Sender::new(Arc::new(region.clone())),
+            states: states.clone(),
+            recorder: None,
+            audit: None,
+        })
+    }
+
+    fn create_key(index: u64, description: &str) -> (u64, Bytes) {
+        let request = serde_json::json!({"CreateKey": {
+            "key": format!("000000000000/00000000-0000-4000-8000-{index:012}"),
+            "origin": "EXTERNAL",
+            "multi_region": false,
+            "description": description,
+            "tags": {},
+        }});
+        let entry = Entry {
+            at: Timestamp(1),
+            leader: 1,
+            change: Change::Request(serde_json::from_value(request).unwrap()),
+        };
+        (index, entry.encode().into())
+    }
+
+    #[test]
+    fn a_node_shares_the_keys_of_another_once_it_has_applied_the_same_entries() {
+        let [mut leader, mut follower] = machines();
+        leader.apply(vec![create_key(1, ""), create_key(2, "")]);
+        follower.apply(vec![create_key(1, "")]);
+        assert_eq!(follower.view.borrow().keys().len(), 1);
+        follower.apply(vec![create_key(2, "")]);
+        assert!(follower.region.keys().ptr_eq(leader.region.keys()));
+        assert!(follower.view.borrow().keys().ptr_eq(leader.region.keys()));
+        leader.apply(vec![create_key(3, "")]);
+        assert_eq!(follower.view.borrow().keys().len(), 2);
+    }
+
+    #[test]
+    fn nodes_that_disagree_at_the_same_position_keep_their_own_states() {
+        let [mut one, mut other] = machines();
+        one.apply(vec![create_key(1, "one")]);
+        other.apply(vec![create_key(1, "other")]);
+        assert_eq!(one.region.position(), other.region.position());
+        assert!(one.region != other.region);
     }
 }

@@ -43,6 +43,15 @@ impl RegionStates {
         });
     }
 
+    /// Replaces a node's state by an equal one that another node has reached, so that the process
+    /// holds each key once. The comparison skips what the two share already.
+    pub fn deduplicate(&self, state: &mut Region) {
+        let newest = self.0.borrow().states.get(state.name()).cloned();
+        if let Some(equal) = newest.filter(|it| **it == *state) {
+            *state = Region::clone(&equal);
+        }
+    }
+
     /// A node of this region has applied everything that was committed before it started.
     pub fn has_caught_up(&self, region: &RegionName) {
         self.0

@@ -9,7 +9,7 @@ use crate::log_store::Log;
 use crate::node::Raft;
 use crate::runtime::{blocking, watch};
 use crate::snapshots::Snapshots;
-use crate::state_store::at_low_priority;
+use crate::state_store::LowPriorityThread;
 use crate::types::LogId;
 use crate::writer::{Waiter, Writer};
 
@@ -51,8 +51,8 @@ pub(crate) async fn shorten_log(
             continue;
         }
         let store = Arc::clone(&snapshots);
-        let encode = move || at_low_priority(|| Ok(snapshot.spell()));
-        let written = blocking(move || store.write(covers, &encode()?)).await;
+        let write = move || store.encode_and_write(&snapshot);
+        let written = blocking(|| LowPriorityThread::default().run(write)).await;
         if let Err(error) = written {
             tracing::warn!(%error, "cannot write a snapshot: the log will not be compacted until the next one");
             continue;

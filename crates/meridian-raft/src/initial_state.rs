@@ -60,7 +60,7 @@ impl GroupConfig {
         }
         let (mut engine, _) = DiskEngine::open(&directory.join(LOG), self.node_id, self.fsync)?;
         let (snapshots, _) = Snapshots::open(directory, self.fsync)?;
-        snapshots.write(Some(last), &snapshot.spell())?;
+        snapshots.encode_and_write(&snapshot)?;
         engine.write(&log)?;
         engine.sync()
     }

@@ -6,10 +6,11 @@
 //! covers), the body (the state's records, each as key and value behind their lengths).
 //! Version 3 has the members' addresses in its head, and is written only when there are any.
 
-use std::io;
+use std::io::{self, Cursor, Seek, Write};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use crc32fast::Hasher;
 
 use crate::machine::{AnyState, ReadState, Record};
 use crate::record::{Covers, VERSION, checksum, corrupt, decode, encode};
@@ -41,6 +42,13 @@ impl Snapshot {
     pub(crate) fn spell(&self) -> Vec<u8> {
         encode_snapshot(&self.meta, |add| self.state.changed_records(None, add))
     }
+
+    /// Writes the same bytes to an empty file, without holding them in memory.
+    pub(crate) fn write_to(&self, file: &mut (impl Write + Seek)) -> io::Result<()> {
+        write_snapshot(file, &self.meta, |add| {
+            self.state.changed_records(None, add)
+        })
+    }
 }
 
 /// The bytes of a snapshot whose records `records` hands over.
@@ -48,26 +56,51 @@ pub(crate) fn encode_snapshot(
     meta: &SnapshotMeta,
     records: impl FnOnce(&mut dyn FnMut(Vec<u8>, Option<Vec<u8>>)),
 ) -> Vec<u8> {
+    let mut encoded = Cursor::new(Vec::new());
+    write_snapshot(&mut encoded, meta, records).expect("memory takes every write");
+    encoded.into_inner()
+}
+
+/// Writes record by record, and then the prefix, which depends on all of them.
+fn write_snapshot(
+    output: &mut (impl Write + Seek),
+    meta: &SnapshotMeta,
+    records: impl FnOnce(&mut dyn FnMut(Vec<u8>, Option<Vec<u8>>)),
+) -> io::Result<()> {
     let covers = Covers::from(meta);
     let head = encode(&covers);
-    let mut spelt = vec![0; PREFIX_BYTES];
-    spelt.extend_from_slice(&head);
+    output.write_all(&[0; PREFIX_BYTES])?;
+    let mut checksum_of_rest = Hasher::new();
+    let mut written = Ok(());
+    let mut write = |bytes: &[u8]| {
+        if written.is_ok() {
+            checksum_of_rest.update(bytes);
+            written = output.write_all(bytes);
+        }
+    };
+    write(&head);
     records(&mut |key, value| {
         for part in [key, value.unwrap_or_default()] {
-            spelt.extend_from_slice(&length(part.len()));
-            spelt.extend_from_slice(&part);
+            write(&length(part.len()));
+            write(&part);
         }
     });
-    let body_bytes = (spelt.len() - PREFIX_BYTES - head.len()) as u64;
-    spelt[0] = match covers {
+    written?;
+    let body_bytes = output.stream_position()? - (PREFIX_BYTES + head.len()) as u64;
+    let version = match covers {
         Covers::NothingV1 { .. } | Covers::V1 { .. } => VERSION,
         Covers::V3 { .. } => VERSION_WITH_ADDRESSES,
     };
-    spelt[1..5].copy_from_slice(&length(head.len()));
-    spelt[5..13].copy_from_slice(&body_bytes.to_be_bytes());
-    let checksum = checksum_of(&spelt);
-    spelt[13..PREFIX_BYTES].copy_from_slice(&checksum.to_be_bytes());
-    spelt
+    let mut prefix = vec![version];
+    prefix.extend(length(head.len()));
+    prefix.extend(body_bytes.to_be_bytes());
+    let mut checksum = Hasher::new();
+    checksum.update(&prefix);
+    checksum.combine(&checksum_of_rest);
+    prefix.extend(checksum.finalize().to_be_bytes());
+    output.rewind()?;
+    output.write_all(&prefix)?;
+    output.flush()
 }
 
 /// Of a whole snapshot but for the checksum itself.
@@ -160,13 +193,28 @@ mod tests {
     use crate::record::tests::{id, members_with_addresses};
     use crate::types::StoredMembership;
 
-    fn spelt() -> Vec<u8> {
+    fn snapshot() -> Snapshot {
         let meta = SnapshotMeta {
             last_log_id: Some(id(1, 1, 5)),
             last_membership: StoredMembership::default(),
         };
         let state = Arc::new(BTreeMap::from([(b"key".to_vec(), b"value".to_vec())]));
-        Snapshot { meta, state }.spell()
+        Snapshot { meta, state }
+    }
+
+    fn spelt() -> Vec<u8> {
+        snapshot().spell()
+    }
+
+    #[test]
+    fn a_file_gets_the_same_bytes_or_an_error_wherever_the_disk_fills_up() {
+        let whole = spelt();
+        let mut file = vec![0; whole.len()];
+        for space in 0..=whole.len() {
+            let written = snapshot().write_to(&mut Cursor::new(&mut file[..space]));
+            assert_eq!(written.is_ok(), space == whole.len(), "{space} bytes");
+        }
+        assert_eq!(file, whole);
     }
 
     /// The bytes may never change while the version byte is 1: directories hold them.

@@ -6,7 +6,7 @@
 //! is always a whole one.
 
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -18,6 +18,13 @@ use crate::types::LogId;
 
 const FILE: &str = "snapshot";
 
+/// Temporary files, each with one writer at a time: a snapshot can arrive from the leader while the
+/// node encodes its own.
+const ENCODED_FILE: &str = "snapshot.new";
+const ENCODING_FILE: &str = "snapshot.encoding";
+
+const BUFFER_BYTES: usize = 64 * 1024;
+
 pub(crate) struct Snapshots {
     newest: watch::Sender<Option<Arc<Snapshot>>>,
     disk: Option<Disk>,
@@ -26,7 +33,7 @@ pub(crate) struct Snapshots {
 struct Disk {
     directory: PathBuf,
     fsync: Fsync,
-    /// Whether the node still owns the directory. Whoever writes holds the lock.
+    /// Whether the node still owns the directory. Held to create, rename or remove a file.
     is_open: Mutex<bool>,
     /// What the file covers, and its length.
     written: Mutex<(Option<LogId>, u64)>,
@@ -102,18 +109,20 @@ impl Snapshots {
         let Some(disk) = &self.disk else {
             return Ok(());
         };
-        let is_open = disk.is_open.lock().expect("no holder of this lock panics");
-        if !*is_open {
-            return Err(io::Error::other("the node has stopped"));
-        }
-        if covers >= disk.written().0 {
-            disk.replace(spelt)?;
-            *disk.written() = (covers, spelt.len() as u64);
-        }
-        Ok(())
+        disk.replace(covers, ENCODED_FILE, |file| file.write_all(spelt))
     }
 
-    /// Blocks until a snapshot that is being written is on disk. None is written after it.
+    /// The same for a snapshot that is not encoded yet. Its bytes are never all in memory.
+    pub(crate) fn encode_and_write(&self, snapshot: &Snapshot) -> io::Result<()> {
+        let Some(disk) = &self.disk else {
+            return Ok(());
+        };
+        disk.replace(snapshot.meta.last_log_id, ENCODING_FILE, |file| {
+            snapshot.write_to(&mut BufWriter::with_capacity(BUFFER_BYTES, file))
+        })
+    }
+
+    /// Releases the directory; may block. A snapshot that is still being written is abandoned.
     pub(crate) fn close(&self) {
         if let Some(disk) = &self.disk {
             *disk.is_open.lock().expect("no holder of this lock panics") = false;
@@ -126,37 +135,58 @@ impl Disk {
         self.written.lock().expect("no holder of this lock panics")
     }
 
-    fn replace(&self, spelt: &[u8]) -> io::Result<()> {
-        let path = self.directory.join(FILE);
-        let new = path.with_extension("new");
-        let mut file = File::create(&new)?;
-        file.write_all(spelt)?;
+    fn lock_directory(&self) -> io::Result<MutexGuard<'_, bool>> {
+        let is_open = self.is_open.lock().expect("no holder of this lock panics");
+        match *is_open {
+            true => Ok(is_open),
+            false => Err(io::Error::other("the node has stopped")),
+        }
+    }
+
+    /// Fills a temporary file and renames it, unless the snapshot on disk is newer by then. Filling
+    /// takes long, so a stopping node does not wait for it.
+    fn replace(
+        &self,
+        covers: Option<LogId>,
+        temporary: &str,
+        fill: impl FnOnce(&mut File) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let temporary = self.directory.join(temporary);
         let durable = self.fsync == Fsync::Durable;
-        if durable {
-            file.sync_all()?;
-        }
-        std::fs::rename(new, path)?;
-        if durable {
-            sync_directory(&self.directory)?;
-        }
-        Ok(())
+        let mut file = {
+            let _directory = self.lock_directory()?;
+            // Not truncated: a stopped node of this process may still be writing to it.
+            remove_if_present(&temporary)?;
+            File::create_new(&temporary)?
+        };
+        let filled = fill(&mut file).and_then(|()| {
+            if durable {
+                file.sync_all()?;
+            }
+            Ok(file.metadata()?.len())
+        });
+        let _directory = self.lock_directory()?;
+        let replaced = filled.and_then(|bytes| {
+            if covers >= self.written().0 {
+                std::fs::rename(&temporary, self.directory.join(FILE))?;
+                if durable {
+                    sync_directory(&self.directory)?;
+                }
+                *self.written() = (covers, bytes);
+            }
+            Ok(())
+        });
+        // After a failure, the log may need the space.
+        replaced.and(remove_if_present(&temporary))
+    }
+}
+
+fn remove_if_present(file: &Path) -> io::Result<()> {
+    match std::fs::remove_file(file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed,
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_that_has_stopped_leaves_its_directory_alone() {
-        let directory = tempfile::tempdir().unwrap();
-        let (snapshots, _) = Snapshots::open(directory.path(), Fsync::ProcessCrash).unwrap();
-        snapshots.write(None, b"before").unwrap();
-        snapshots.close();
-        snapshots.write(None, b"after").unwrap_err();
-        assert_eq!(
-            std::fs::read(directory.path().join(FILE)).unwrap(),
-            b"before"
-        );
-    }
-}
+mod tests;

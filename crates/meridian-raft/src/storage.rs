@@ -144,7 +144,7 @@ fn on_disk(config: &GroupConfig, directory: &Path, read: ReadState) -> io::Resul
     let covered = spelt.as_ref().and_then(|it| it.meta.last_log_id);
     let saved = state.and_then(|it| it.finish(life)).filter(|it| {
         let covers = it.meta.last_log_id;
-        covers > covered && stored.has(covers)
+        covers >= covered && stored.has(covers)
     });
     let from_state_store = saved.is_some();
     let start = match (saved, spelt) {

@@ -6,9 +6,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::FutureExt as _;
 
+use super::tree::PIECE_BYTES;
 use super::*;
+use crate::GroupConfig;
+use crate::engine::Change;
 use crate::machine::{Record, State};
-use crate::record::tests::id;
+use crate::record::tests::{data, id};
+use crate::storage::Opened;
 use crate::types::{SnapshotMeta, StoredMembership};
 
 const LIFE: Life = [1; 8];
@@ -21,6 +25,8 @@ fn alone() -> MutexGuard<'static, ()> {
 }
 
 type Map = BTreeMap<Vec<u8>, Vec<u8>>;
+
+const READ_MAP: ReadState = |records| Ok(Arc::new(Map::from_records(records)?));
 
 impl State for Map {
     fn changed_records(
@@ -57,8 +63,7 @@ fn snapshot(index: u64, map: &Map) -> Arc<Snapshot> {
 }
 
 fn loaded(store: &StateStore, life: Life) -> Option<(u64, Map)> {
-    let found = store.load(TREE, |records| Ok(Arc::new(Map::from_records(records)?)));
-    let found = found.finish(life)?;
+    let found = store.load(TREE, READ_MAP).finish(life)?;
     let state = (&*found.state as &dyn Any).downcast_ref::<Map>();
     Some((found.meta.last_log_id?.index, state?.clone()))
 }
@@ -100,6 +105,28 @@ async fn the_state_saved_last_comes_back() {
         0,
         "sled syncs and deletes none"
     );
+}
+
+#[test]
+fn a_node_does_not_decode_its_snapshot_if_the_saved_state_is_as_new() {
+    let _alone = alone();
+    let directory = tempfile::tempdir().unwrap();
+    let store = StateStore::open(&directory.path().join("states")).unwrap();
+    let config = GroupConfig {
+        directory: Some(directory.path().join("raft")),
+        state_store: Some((store.clone(), TREE.to_owned())),
+        ..GroupConfig::new(1, [1])
+    };
+    let saved = snapshot(1, &Map::from([(b"key".to_vec(), b"value".to_vec())]));
+    let mut node = Opened::open(&config, READ_MAP).unwrap();
+    let entries = vec![data(0, "first"), data(1, "second")];
+    node.engine.write(&[Change::Append(entries)]).unwrap();
+    node.engine.sync().unwrap();
+    node.snapshots.encode_and_write(&saved).unwrap();
+    futures::executor::block_on(store.save(TREE, node.life, saved.clone())).unwrap();
+    drop(node);
+    let restarted = Opened::open(&config, READ_MAP).unwrap();
+    assert!(Arc::ptr_eq(&restarted.start.unwrap(), &saved));
 }
 
 /// A state that is written only when the test allows it.

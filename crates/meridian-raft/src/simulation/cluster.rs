@@ -1,7 +1,7 @@
 //! The nodes of the simulated group: their disks, and the processes that run on them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -17,7 +17,7 @@ use crate::machine::AnyMachine;
 use crate::node::Node;
 use crate::storage::Storage;
 use crate::types::Vote;
-use crate::{Compaction, Fsync, Group, GroupConfig, NodeId};
+use crate::{Compaction, Fsync, Group, GroupConfig, NodeId, Quiescence};
 
 /// A node that answers.
 #[derive(Clone)]
@@ -49,6 +49,8 @@ pub(super) struct Cluster {
     pub(super) network: Network,
     pub(super) bug: Option<Bug>,
     pub(super) founders: BTreeSet<NodeId>,
+    /// Set before the nodes start, if they are to stop their timers while idle.
+    pub(super) quiescence: OnceLock<Quiescence>,
     compaction: Compaction,
     places: Mutex<BTreeMap<NodeId, Place>>,
     /// Held by who changes the members.
@@ -84,6 +86,7 @@ impl Cluster {
             network: Network::default(),
             bug,
             founders,
+            quiescence: OnceLock::new(),
             compaction,
             places: Mutex::default(),
             administrator: tokio::sync::Mutex::default(),
@@ -174,6 +177,7 @@ impl Cluster {
         config.joins = joins;
         config.preferred &= self.founders.contains(&node);
         config.compaction = self.compaction;
+        config.quiescence = self.quiescence.get().cloned();
         let lists = Shared::default();
         let machine = ListMachine::new(node, self.bug, Arc::clone(&lists));
         let machine: Box<dyn AnyMachine> = Box::new(machine);

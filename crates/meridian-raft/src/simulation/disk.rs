@@ -116,19 +116,20 @@ impl Disk {
         engine.sync().expect("the disk is sound");
     }
 
-    /// Flips a bit of what a process has left.
+    /// Flips a bit of what a process has synced. In a frame after that, it would be a torn write.
     pub(super) fn damage(&self) {
-        let mut files = vec![self.directory().join("snapshot")];
-        let log = std::fs::read_dir(self.log()).expect("the node has run");
-        files.extend(log.map(|file| file.expect("the directory can be read").path()));
+        let lengths = self.synced.lock().expect("held briefly").lengths.clone();
+        let mut files = vec![self.directory().join("snapshot"), self.log().join(MARK)];
+        files.extend(lengths.keys().map(|segment| self.log().join(segment)));
         files.retain(|path| path.exists());
         files.sort();
         let path = &files[dice::below(files.len())];
         let mut bytes = std::fs::read(path).expect("the file can be read");
-        let at = dice::below(written(&bytes));
+        let name = path.file_name().unwrap_or_default();
+        let synced = lengths.get(name).copied().unwrap_or(bytes.len());
+        let at = dice::below(written(&bytes).min(synced));
         bytes[at] ^= 1 << dice::below(8);
         std::fs::write(path, bytes).expect("the file can be written");
-        let name = path.file_name().unwrap_or_default();
         note!("disk {} has byte {at} of {name:?} damaged", self.node);
         self.damaged.store(true, Ordering::Relaxed);
     }

@@ -10,7 +10,8 @@
 //! for tokio's, `process.rs` for a process that can be killed, `disk.rs` and `network.rs`. What
 //! happens: `client.rs`, `server.rs`, `faults.rs` with
 //! `outages.rs` and `administration.rs`. What must hold: `judge.rs`, `history.rs`.
-//! `member_drill.rs` is a second kind of run, in which the group grows, moves and shrinks.
+//! `member_drill.rs` is a second kind of run, in which the group grows, moves and shrinks. In
+//! `idle_drill.rs`, faults hit a group that has stopped its timers.
 //!
 //! More seeds, or one again with its whole event log:
 //!
@@ -31,6 +32,7 @@ mod dice;
 mod disk;
 mod faults;
 mod history;
+mod idle_drill;
 mod judge;
 mod machine;
 mod member_drill;

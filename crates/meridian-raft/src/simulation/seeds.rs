@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use super::idle_drill;
 use super::member_drill::drill;
 use super::run::{Report, run, tell};
 
@@ -18,6 +19,9 @@ const FOUND: [u64; 4] = [10_280, 20_037, 100_007, 100_580];
 
 /// Seeds of the drill of member changes.
 const DRILL_SEEDS: Range<u64> = 0..4;
+
+/// Seeds of the drill of a quiescent group. In 7, a disk is damaged between a write and its sync.
+const IDLE_SEEDS: Range<u64> = 0..12;
 
 fn seeds_wanted() -> Option<Range<u64>> {
     let text = std::env::var("MERIDIAN_SEEDS").ok()?;
@@ -167,6 +171,17 @@ fn changes_of_members_break_no_promise() {
         "the leader killed",
     ] {
         assert!(total.contains_key(what), "no run had this: {what}");
+    }
+}
+
+#[test]
+fn idle_groups_wake_up_for_every_fault() {
+    let seeds = seeds_wanted().unwrap_or(IDLE_SEEDS);
+    let total = run_each(seeds.clone(), "idle", |seed, traced| {
+        tell(seed, traced, idle_drill::drill())
+    });
+    for what in ["failover from quiescence", "a write keeps the leader"] {
+        assert!(total[what] >= seeds.end - seeds.start, "{what}");
     }
 }
 

@@ -183,6 +183,9 @@ async fn send_calls(
                 }
             };
             has_answered = true;
+            if frame.id == 1 {
+                tracing::debug!("an outgoing Raft stream is in use");
+            }
             if let Some(answer) = waiting().remove(&frame.id) {
                 // The caller may have timed out.
                 let _ = answer.send(frame.payload);

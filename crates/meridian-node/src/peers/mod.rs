@@ -5,6 +5,7 @@ pub mod directory;
 pub mod fault_injection;
 pub mod forwarded;
 pub mod leaders;
+mod lingering_close;
 pub mod links;
 pub mod listener;
 pub mod network;

@@ -21,6 +21,7 @@ use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
 use crate::peers::address::Address;
+use crate::peers::lingering_close::LingeringClose;
 use crate::peers::listener::bind;
 use crate::peers::raft_stream::{self, IncomingStreams};
 use crate::peers::secret_check::{EXPORTER_LABEL, SecretCheck, Side};
@@ -167,6 +168,7 @@ impl Network {
                 let _ = raft.try_send((name, Box::new(stream)));
                 return Ok(None);
             }
+            let stream = LingeringClose::new(stream);
             io::Result::Ok(Some(Connection::new(stream).carrying(name)))
         };
         let introduced = tokio::time::timeout(INTRODUCED_WITHIN, introduced).await;
@@ -290,6 +292,41 @@ mod tests {
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
     use super::*;
+    use crate::secrets::key_files::derive_node_tls;
+
+    fn tcp_network(node: &NodeName) -> Arc<Network> {
+        let secret = meridian_crypto::ClusterSecret::from_bytes(&[7; 32]).unwrap();
+        let tls = derive_node_tls(&secret, node).unwrap();
+        Arc::new(Network::Tcp(
+            tls,
+            SecretCheck::new(node.clone(), [[1; 8]; 2]),
+        ))
+    }
+
+    #[tokio::test]
+    async fn a_caller_that_still_writes_after_a_node_has_closed_gets_no_reset() {
+        let [server, caller] =
+            ["node-1.us-east-1", "node-2.us-east-1"].map(|it| it.parse().unwrap());
+        let network = tcp_network(&server);
+        let free = bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
+        let address = Address::new(&free.to_string());
+        let listener = network.listen(address.text()).await.unwrap();
+        let (port, never) = (axum::Router::new().into(), Box::pin(std::future::pending()));
+        tokio::spawn(meridian_api::serve(listener.grpc, port, never));
+
+        let mut stream = tcp_network(&caller)
+            .connect(&server, &address)
+            .await
+            .unwrap();
+        let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+        let settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        let go_away = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+        let frames = [&preface[..], &settings, &go_away].concat();
+        stream.write_all(&frames).await.unwrap();
+        stream.read_to_end(&mut Vec::new()).await.unwrap();
+        // More than the socket buffers hold.
+        stream.write_all(&vec![0; 16 << 20]).await.unwrap();
+    }
 
     /// Sends a request to a node that ends its connection with it under way. The node says that it
     /// took requests up to this one.

@@ -20,7 +20,7 @@ const FOUND: [u64; 4] = [10_280, 20_037, 100_007, 100_580];
 /// Seeds of the drill of member changes.
 const DRILL_SEEDS: Range<u64> = 0..4;
 
-/// Seeds of the drill of a quiescent group. In 7, a disk is damaged between a write and its sync.
+/// Seeds of the drill of a quiescent group.
 const IDLE_SEEDS: Range<u64> = 0..12;
 
 fn seeds_wanted() -> Option<Range<u64>> {

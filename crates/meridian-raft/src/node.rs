@@ -20,6 +20,7 @@ use tokio::task::JoinHandle;
 
 use crate::catch_up::CatchUp;
 use crate::compaction::{shorten_log, take_snapshots};
+use crate::engine::disk::Life;
 use crate::engine::{Change, Stored};
 use crate::failure::Failure;
 use crate::founding::found;
@@ -37,13 +38,15 @@ use crate::status_watch::{StatusSources, watch_status};
 use crate::storage::Storage;
 use crate::types::Types;
 use crate::writer::STALL_MAX;
-use crate::{GroupConfig, Status, Transport};
+use crate::{GroupConfig, StateStore, Status, Transport};
 
 /// openraft, instantiated.
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 
 /// How long one piece of a snapshot may take, the last one with its installation.
 const SNAPSHOT_PIECE_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a stopping node waits for its machine's state.
+const STATE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Entries in one message to a peer, at most; their bytes are limited too.
 const MESSAGE_ENTRIES: u64 = 1024;
 /// Pauses between attempts to reach a peer.
@@ -62,6 +65,8 @@ pub struct Node {
     leader: watch::Receiver<Status>,
     sources: StatusSources,
     snapshots: Arc<Snapshots>,
+    /// Where the state is saved, in which tree, and for which log.
+    state_store: Option<(StateStore, String, Life)>,
     stopping: Arc<AtomicBool>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
     /// Done when the writer has ended; taken by who stops the node.
@@ -187,6 +192,10 @@ impl Node {
             leader,
             sources: sources.clone(),
             snapshots: Arc::clone(&snapshots),
+            state_store: config
+                .state_store
+                .clone()
+                .map(|(store, tree)| (store, tree, life)),
             stopping: Arc::default(),
             tasks: Mutex::default(),
             writer_ended: Mutex::new(Some(ended)),
@@ -266,6 +275,25 @@ impl Node {
 
     pub(crate) fn is_stopping(&self) -> bool {
         self.stopping.load(Ordering::Acquire)
+    }
+
+    /// Hands the applied state to the state store, if there is one, so that the next start need not
+    /// replay the log. [`StateStore::flush`] waits until it is written.
+    pub fn save_state(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let Some((store, tree, life)) = &self.state_store else {
+                return;
+            };
+            let state = self
+                .raft
+                .with_state_machine(|machine| Box::pin(async { machine.snapshot() }));
+            // A node that has failed or hangs still has everything in its log.
+            if let Ok(Ok(state)) = tokio::time::timeout(STATE_TIMEOUT, state).await
+                && state.meta.last_log_id.is_some()
+            {
+                drop(store.save(tree, *life, state));
+            }
+        })
     }
 
     /// Stops the node and releases its directory: it can be opened again right away. Harmless

@@ -77,6 +77,16 @@ impl StateMachine {
             .as_mut()
     }
 
+    /// The state as it is now.
+    pub(crate) fn snapshot(&mut self) -> Arc<Snapshot> {
+        let meta = SnapshotMeta {
+            last_log_id: self.last_applied,
+            last_membership: self.membership.clone(),
+        };
+        let state = self.machine().state();
+        Arc::new(Snapshot { meta, state })
+    }
+
     fn publish(&self) {
         let index = self.last_applied.map_or(0, |id| id.index);
         self.applied.send_replace(index);
@@ -155,12 +165,7 @@ impl RaftStateMachine<Types> for StateMachine {
     async fn get_snapshot_builder(&mut self) -> Builder {
         self.since = Since::default();
         self.update_due();
-        let meta = SnapshotMeta {
-            last_log_id: self.last_applied,
-            last_membership: self.membership.clone(),
-        };
-        let state = self.machine().state();
-        let snapshot = Arc::new(Snapshot { meta, state });
+        let snapshot = self.snapshot();
         self.snapshots.keep(Arc::clone(&snapshot));
         Builder(snapshot)
     }

@@ -1,5 +1,7 @@
 //! The states of a process's groups as records by key, in one sled database.
 //!
+//! A state is saved with each snapshot, and at a clean stop.
+//!
 //! A node whose log leads to the state of its group starts from there, and not from the last snapshot
 //! on disk. What is written each time is only what has changed since. Nodes of one group that are in
 //! one process share the state: it is written by whoever is ahead, read once, and in memory once, as
@@ -13,6 +15,7 @@ mod tree;
 use std::collections::HashMap;
 use std::fmt;
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::{Duration, Instant};
@@ -26,6 +29,7 @@ use crate::engine::disk::Life;
 use crate::machine::ReadState;
 use crate::runtime::watch;
 use crate::snapshot::Snapshot;
+use crate::types::LogId;
 
 /// Enough for the pages of one batch. The state itself is in memory already, and is read from here
 /// only once.
@@ -71,10 +75,14 @@ type Known = Arc<Mutex<Option<Saved>>>;
 pub(crate) struct Loading(mpsc::Receiver<Known>);
 
 impl Loading {
-    /// The state, if it is whole and of the group to which this log belongs. Blocks.
-    pub(crate) fn finish(self, life: Life) -> Option<Arc<Snapshot>> {
+    /// The state, if it is whole and this log leads to it. Blocks.
+    pub(crate) fn finish(
+        self,
+        life: Life,
+        has_entry: impl Fn(Option<LogId>) -> bool,
+    ) -> Option<Arc<Snapshot>> {
         let known = self.0.recv_timeout(PATIENCE).ok()?;
-        lock(&known).as_mut()?.for_log(life)
+        lock(&known).as_mut()?.for_log(life, has_entry)
     }
 }
 
@@ -114,13 +122,13 @@ impl StateStore {
     }
 
     /// Puts a state in the place of the one saved before, unless that is as new. It is of the group
-    /// to which the log `life` belongs.
-    pub(crate) async fn save(
+    /// to which the log `life` belongs. The save goes on if the future is dropped.
+    pub(crate) fn save(
         &self,
         tree: &str,
         life: Life,
         newer: Arc<Snapshot>,
-    ) -> io::Result<()> {
+    ) -> impl Future<Output = io::Result<()>> + use<> {
         let (ended, end) = oneshot::channel();
         let gone = || io::Error::other("the state database is closed");
         let job = Job::Save {
@@ -129,8 +137,9 @@ impl StateStore {
             newer,
             ended,
         };
-        self.0.send(job).map_err(|_| gone())?;
-        end.await.map_err(|_| gone())?
+        // A closed database drops the job at once.
+        let _ = self.0.send(job);
+        async move { end.await.map_err(|_| gone())? }
     }
 
     /// Waits for the saves that have begun. A process that exits during a large one leaves no usable
@@ -153,21 +162,33 @@ impl StateStore {
             let Some(newer) = newest.borrow_and_update().clone() else {
                 continue;
             };
-            if let Err(error) = self.save(tree, life, newer).await {
-                tracing::warn!(%error, tree, "saving a state");
-            }
+            // The database's thread logs a failure.
+            let _ = self.save(tree, life, newer).await;
         }
     }
 }
 
 fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
+    while let Err((error, ended)) = serve(directory, jobs) {
+        // A damaged page would fail every later save too.
+        tracing::warn!(%error, "cannot save a state: removing the state database");
+        let removed = std::fs::remove_dir_all(directory);
+        let _ = ended.send(removed.and(Err(error)));
+    }
+}
+
+/// The error of a save, and who waits for it.
+type FailedSave = (io::Error, oneshot::Sender<io::Result<()>>);
+
+/// Opens the database when a job needs it, and does all jobs until a save fails.
+fn serve(directory: &Path, jobs: &mpsc::Receiver<Job>) -> Result<(), FailedSave> {
     let mut jobs = jobs.iter().peekable();
     // Where there is no database, nothing is to be loaded or forgotten. Who asks gets no answer.
     let is_new = !directory.exists();
     let needs_none = |job: &Job| is_new && !matches!(job, Job::Save { .. });
     while jobs.next_if(needs_none).is_some() {}
     if jobs.peek().is_none() {
-        return;
+        return Ok(());
     }
     let db = match open(directory) {
         Ok(db) => db,
@@ -176,7 +197,7 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
                 error = format!("{error:#}"),
                 "the state database is unavailable: nodes will start by replaying their logs"
             );
-            return;
+            return Ok(());
         }
     };
     let mut trees: HashMap<String, Known> = HashMap::new();
@@ -210,8 +231,11 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
                 let mut saved = lock(&known);
                 let earlier = saved.take();
                 let db = db.clone();
-                let result = background.run(move || save(&db, &tree, life, earlier, newer));
-                let _ = ended.send(result.map(|newer| *saved = Some(newer)));
+                match background.run(move || save(&db, &tree, life, earlier, newer)) {
+                    Ok(newer) => *saved = Some(newer),
+                    Err(error) => return Err((error, ended)),
+                }
+                let _ = ended.send(Ok(()));
             }
             Job::Forget { tree } => {
                 trees.remove(&tree);
@@ -223,6 +247,7 @@ fn run(directory: &Path, jobs: &mpsc::Receiver<Job>) {
             Job::Flush(sender) => drop(sender),
         }
     }
+    Ok(())
 }
 
 /// A database that cannot be opened is of no use, and holds nothing that is not elsewhere.
@@ -232,20 +257,25 @@ fn open(directory: &Path) -> anyhow::Result<sled::Db> {
         .cache_capacity(CACHE_BYTES)
         .flush_every_ms(None);
     let deadline = Instant::now() + LOCK_PATIENCE;
+    let mut is_recreated = false;
     loop {
-        match config.open() {
-            // sled reports its lock only in words.
-            Err(error)
-                if error.to_string().contains("could not acquire lock")
-                    && Instant::now() < deadline =>
-            {
-                std::thread::sleep(LOCK_PATIENCE / 500);
-            }
-            Err(error @ (sled::Error::Corruption { .. } | sled::Error::Unsupported(_))) => {
-                tracing::warn!(%error, "the state database is corrupt: recreating it");
-                std::fs::remove_dir_all(directory)?;
-            }
-            opened => return opened.with_context(|| format!("opening {}", directory.display())),
+        // sled panics on some damaged files.
+        let opened = catch_unwind(AssertUnwindSafe(|| config.open()));
+        let error = match opened {
+            Ok(Ok(db)) => return Ok(db),
+            Ok(Err(error)) => anyhow::Error::new(error),
+            Err(_) => anyhow::anyhow!("sled panicked"),
+        };
+        // sled reports its lock only in words.
+        let is_locked = error.to_string().contains("could not acquire lock");
+        if is_locked && Instant::now() < deadline {
+            std::thread::sleep(LOCK_PATIENCE / 500);
+        } else if is_locked || is_recreated {
+            return Err(error).with_context(|| format!("opening {}", directory.display()));
+        } else {
+            tracing::warn!(%error, "the state database is corrupt: recreating it");
+            std::fs::remove_dir_all(directory)?;
+            is_recreated = true;
         }
     }
 }

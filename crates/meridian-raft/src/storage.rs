@@ -142,10 +142,8 @@ fn on_disk(config: &GroupConfig, directory: &Path, read: ReadState) -> io::Resul
     let log_read = began.elapsed();
     let life = engine.life();
     let covered = spelt.as_ref().and_then(|it| it.meta.last_log_id);
-    let saved = state.and_then(|it| it.finish(life)).filter(|it| {
-        let covers = it.meta.last_log_id;
-        covers >= covered && stored.has(covers)
-    });
+    let saved = state.and_then(|it| it.finish(life, |id| stored.has(id)));
+    let saved = saved.filter(|it| it.meta.last_log_id >= covered);
     let from_state_store = saved.is_some();
     let start = match (saved, spelt) {
         (None, Some(spelt)) => Some(Snapshot::read(spelt.meta, &spelt.records, read)?),

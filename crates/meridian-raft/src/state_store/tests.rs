@@ -63,7 +63,7 @@ fn snapshot(index: u64, map: &Map) -> Arc<Snapshot> {
 }
 
 fn loaded(store: &StateStore, life: Life) -> Option<(u64, Map)> {
-    let found = store.load(TREE, READ_MAP).finish(life)?;
+    let found = store.load(TREE, READ_MAP).finish(life, |_| true)?;
     let state = (&*found.state as &dyn Any).downcast_ref::<Map>();
     Some((found.meta.last_log_id?.index, state?.clone()))
 }
@@ -127,6 +127,25 @@ fn a_node_does_not_decode_its_snapshot_if_the_saved_state_is_as_new() {
     drop(node);
     let restarted = Opened::open(&config, READ_MAP).unwrap();
     assert!(Arc::ptr_eq(&restarted.start.unwrap(), &saved));
+}
+
+#[test]
+fn a_log_from_a_backup_never_gets_the_state_of_its_lost_entries() {
+    let _alone = alone();
+    let directory = tempfile::tempdir().unwrap();
+    let [lost, new] = [b"old", b"new"].map(|value| Map::from([(b"key".to_vec(), value.to_vec())]));
+    let reopen = || StateStore::open(directory.path()).unwrap();
+    for saves_again in [false, true] {
+        futures::executor::block_on(reopen().save(TREE, LIFE, snapshot(9, &lost))).unwrap();
+        let store = reopen();
+        assert!(store.load(TREE, READ_MAP).finish(LIFE, |_| false).is_none());
+        if saves_again {
+            futures::executor::block_on(store.save(TREE, LIFE, snapshot(9, &new))).unwrap();
+        }
+        drop(store);
+        let expected = saves_again.then(|| (9, new.clone()));
+        assert_eq!(loaded(&reopen(), LIFE), expected);
+    }
 }
 
 /// A state that is written only when the test allows it.

@@ -17,6 +17,7 @@ use crate::engine::disk::Life;
 use crate::machine::{ReadState, Record};
 use crate::record::{Covers, checksum, corrupt, decode_versioned, encode_versioned};
 use crate::snapshot::Snapshot;
+use crate::types::LogId;
 
 /// Length of a piece, at most.
 pub(super) const PIECE_BYTES: usize = 4000;
@@ -24,6 +25,7 @@ pub(super) const PIECE_BYTES: usize = 4000;
 const BATCH_BYTES: usize = 128 * 1024;
 
 pub(super) struct Saved {
+    tree: sled::Tree,
     summary: Summary,
     snapshot: Arc<Snapshot>,
     /// Whether it belongs to a log that is open in this process, and so to all of this group. What a
@@ -32,10 +34,25 @@ pub(super) struct Saved {
 }
 
 impl Saved {
-    /// The state, if it is of the group to which this log belongs.
-    pub(super) fn for_log(&mut self, life: Life) -> Option<Arc<Snapshot>> {
-        self.is_ours |= self.summary.lives.contains(&life);
-        self.is_ours.then(|| Arc::clone(&self.snapshot))
+    /// The state, if this log leads to it. `has_entry` says whether the log has an entry.
+    pub(super) fn for_log(
+        &mut self,
+        life: Life,
+        has_entry: impl Fn(Option<LogId>) -> bool,
+    ) -> Option<Arc<Snapshot>> {
+        if has_entry(self.snapshot.meta.last_log_id) {
+            self.is_ours |= self.summary.lives.contains(&life);
+            return self.is_ours.then(|| Arc::clone(&self.snapshot));
+        }
+        // The log may be a restored backup. It will then get other entries with the same IDs, and
+        // must not find this state at a later start.
+        if self.summary.lives.remove(&life) {
+            let written = self.tree.insert([], encode_versioned(&self.summary));
+            if let Err(error) = written.and_then(|_| self.tree.flush()) {
+                tracing::warn!(%error, "cannot mark a saved state as outdated");
+            }
+        }
+        None
     }
 }
 
@@ -96,6 +113,7 @@ pub(super) fn load(db: &sled::Db, tree: &str, read: ReadState) -> io::Result<Opt
     records.sort_unstable();
     let snapshot = Snapshot::read(covers.into_meta()?, &records, read)?;
     Ok(Some(Saved {
+        tree,
         summary,
         snapshot,
         is_ours: false,
@@ -146,6 +164,7 @@ pub(super) fn save(
     let summary = writing.finish()?;
     db.flush()?;
     Ok(Saved {
+        tree,
         summary,
         snapshot,
         is_ours: true,

@@ -9,18 +9,22 @@ use zeroize::Zeroizing;
 
 const ID_TAG: &str = "_custom_id_";
 const MATERIAL_TAG: &str = "_custom_key_material_";
+/// Meridian's own form of `ID_TAG`, which makes the CreateKey of `meridian key create` safe to
+/// retry. It is not stored, so it needs no permission to tag.
+const UNSTORED_ID_TAG: &str = "_meridian_key_id_";
 
 const SYMMETRIC_BYTES: usize = 32;
 
 /// The request without its material, if it has any. That tag is secret and may be longer than AWS
-/// allows, so only this form is validated, logged and planned.
+/// allows, so only this form is validated, logged and planned. It also lacks `UNSTORED_ID_TAG`.
 pub fn without_material(request: &Request) -> Option<Request> {
     let Request::CreateKey(create) = request else {
         return None;
     };
-    tag(create, MATERIAL_TAG)?;
-    let is_material = |tag: &&Tag| tag.tag_key.as_deref() == Some(MATERIAL_TAG);
-    let tags = create.tags.iter().filter(|it| !is_material(it));
+    let is_unstored =
+        |tag: &&Tag| matches!(tag.tag_key.as_deref(), Some(MATERIAL_TAG | UNSTORED_ID_TAG));
+    create.tags.iter().find(is_unstored)?;
+    let tags = create.tags.iter().filter(|it| !is_unstored(it));
     // Member by member, so that the material is not copied.
     Some(Request::CreateKey(CreateKeyRequest {
         tags: tags.cloned().collect(),
@@ -45,7 +49,8 @@ pub fn chosen(request: &Request, entropy: &mut dyn Entropy) -> Result<Option<Cho
     let Request::CreateKey(create) = request else {
         return Ok(None);
     };
-    let (id, material) = (tag(create, ID_TAG), tag(create, MATERIAL_TAG));
+    let id = tag(create, ID_TAG).or_else(|| tag(create, UNSTORED_ID_TAG));
+    let material = tag(create, MATERIAL_TAG);
     if id.is_none() && material.is_none() {
         return Ok(None);
     }

@@ -88,11 +88,11 @@ def test_following_survives_a_restart_and_ends_with_its_reader(tmp_path):
             quiet = {"stdin": subprocess.PIPE, "stdout": subprocess.DEVNULL}
             with subprocess.Popen([*again, *cluster.flags_of_up()], **quiet):
                 assert logs.stderr.readline() == "reconnected\n"
-                cluster.command("key", "list")
+                cluster.kms(US).list_keys()
                 assert next_operation() == "ListKeys"
 
                 logs.stdout.close()
-                cluster.command("key", "list")
+                cluster.kms(US).list_keys()
                 assert logs.wait() == 0
 
 

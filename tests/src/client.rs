@@ -198,6 +198,7 @@ impl Client {
     pub async fn key_set(&self, key_id: &str) -> Result<KeySetState, Failure> {
         let request = WatchKeySetRequest {
             key_id: Some(key_id.into()),
+            ..Default::default()
         };
         let mut client = KeySetsClient::with_interceptor(self.channel.clone(), self.region.clone());
         let mut states = client.watch_key_set(request).await?.into_inner();

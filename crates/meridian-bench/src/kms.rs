@@ -1,6 +1,7 @@
 //! The calls that set a benchmark up: one region of a cluster, over gRPC.
 
 use anyhow::Context as _;
+use meridian_crypto::WrappingKeySpec;
 use meridian_proto::v1::key_management_client::KeyManagementClient;
 use meridian_proto::v1::key_sets_client::KeySetsClient;
 use meridian_proto::v1::*;
@@ -18,6 +19,7 @@ use crate::grpc::REGION;
 #[derive(Clone)]
 pub struct Region {
     pub name: &'static str,
+    pub wrapping_key: WrappingKeySpec,
     /// Every operation of KMS.
     pub kms: KeyManagementClient<InterceptedService<Channel, Names>>,
     key_sets: KeySetsClient<InterceptedService<Channel, Names>>,
@@ -40,6 +42,7 @@ impl Region {
         let names = Names(MetadataValue::from_static(name));
         Region {
             name,
+            wrapping_key: WrappingKeySpec::Rsa2048,
             kms: KeyManagementClient::with_interceptor(front_door.clone(), names.clone()),
             key_sets: KeySetsClient::with_interceptor(front_door, names),
         }
@@ -67,7 +70,10 @@ impl Region {
         material: &[u8],
         import_type: ImportType,
     ) -> anyhow::Result<String> {
-        let request = import::parameters_request(key_id, material);
+        let request = GetParametersForImportRequest {
+            wrapping_key_spec: Some(self.wrapping_key.to_string()),
+            ..import::parameters_request(key_id, material)
+        };
         let parameters = self.kms.get_parameters_for_import(request).await?;
         let parameters = parameters.into_inner();
         let wrapped = import::wrap(&parameters, material)?;
@@ -90,6 +96,7 @@ impl Region {
     pub async fn watch(&mut self, key_id: &str) -> anyhow::Result<Watch> {
         let request = WatchKeySetRequest {
             key_id: Some(key_id.to_owned()),
+            wait_for_key: Some(true),
         };
         Ok(Watch(
             self.key_sets.watch_key_set(request).await?.into_inner(),

@@ -16,6 +16,7 @@ mod etcd;
 mod floor;
 mod grpc;
 mod http1;
+mod key_set;
 mod kms;
 mod load;
 mod nodes;

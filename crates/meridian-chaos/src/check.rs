@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use meridian_crypto::MaterialId;
 use meridian_input::limits::LONGEST_DURATION;
-use meridian_kms::{AccountId, ErrorCode, KmsArn, Operation};
+use meridian_kms::{AccountId, ErrorCode, KmsArn, Operation, WATCH_KEY_SET};
 use meridian_proto::{FaultKind, v1};
 
 use crate::fault::node;
 use crate::faults::ACTIVE_FAULTS_MAX;
+use crate::leader::region_of_leader;
 use crate::{At, Effect, Fault, When};
 
 /// What any service of AWS answers that is down, KMS too.
@@ -45,6 +46,9 @@ pub enum FaultError {
     /// The unknown node, and a list of the known ones.
     #[error("{0:?} is not a node of this cluster; its nodes are {1}")]
     UnknownNode(String, String),
+    /// The fault names the leader of this region.
+    #[error("{0} has no leader at the moment: name a node by its ID, such as {0}/1")]
+    NoLeader(String),
     /// A link joins two regions, or two nodes of one region.
     #[error(
         "a link must connect two different regions or two nodes of one region, not {0:?} and {1:?}"
@@ -244,7 +248,7 @@ fn check_place(at: &At, nodes: &Nodes) -> Checked<()> {
             calls.key_id.as_deref().map_or(Ok(()), check_key)?;
             calls.account.as_deref().map_or(Ok(()), check_account)?;
             match &calls.operation {
-                Some(name) if Operation::from_name(name).is_none() => {
+                Some(name) if Operation::from_name(name).is_none() && name != WATCH_KEY_SET => {
                     Err(FaultError::UnknownOperation(name.clone()))
                 }
                 _ => Ok(()),
@@ -291,6 +295,9 @@ fn check_material(id: &str) -> Checked<()> {
 }
 
 fn check_node<'n>(name: &'n str, nodes: &Nodes) -> Checked<&'n str> {
+    if let Some(region) = region_of_leader(name).filter(|it| nodes.contains_key(*it)) {
+        return Ok(region);
+    }
     let found = node(name).filter(|(region, id)| {
         let ids = nodes.get(*region);
         ids.is_some_and(|ids| ids.contains(id))

@@ -120,8 +120,8 @@ impl Fault {
     pub fn region(&self) -> Option<&str> {
         match &self.at {
             // A link between nodes is inside of a region.
-            At::Link(link) => node(&link.from).map(|(region, _)| region),
-            At::Node(name) => node(name).map(|(region, _)| region),
+            At::Link(link) => split_name(&link.from).map(|(region, _)| region),
+            At::Node(name) => split_name(name).map(|(region, _)| region),
             At::Region(region) => Some(region),
             At::Calls(calls) => Some(&calls.region),
             At::Keys(keys) => Some(&keys.region),

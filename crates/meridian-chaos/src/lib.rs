@@ -16,6 +16,7 @@ mod faults;
 #[cfg(test)]
 mod fixture;
 mod key_names;
+mod leader;
 mod link_effects;
 mod odds;
 mod profile;

@@ -16,17 +16,17 @@ use axum::body::{Body, to_bytes};
 use bytes::Bytes;
 use futures::executor::block_on;
 use futures::future::BoxFuture;
-use futures::stream::{BoxStream, StreamExt as _};
+use futures::stream::StreamExt as _;
 use http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
 use meridian_api::{
-    Administration, ApiConfig, Auditor, Authentication, CallError, Cluster, Kms, Observer, Port,
-    Scope,
+    Administration, ApiConfig, Auditor, Authentication, CallError, Cluster, KeySetStates, Kms,
+    Observer, Port, Scope,
 };
 use meridian_iam::signature::{Signature, SignedRequest, amz_date};
 use meridian_iam::{AccessKey, Directory, Identity, Principal};
 use meridian_kms::{Caller, RegionName, Response};
-use meridian_proto::v1::KeySetState;
+use meridian_proto::v1::WatchKeySetRequest;
 use tower::Service as _;
 use zeroize::Zeroizing;
 
@@ -65,9 +65,9 @@ impl Kms for Silent {
     fn watch_key_set(
         &self,
         _: Caller,
-        _: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        futures::stream::empty().boxed()
+        _: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        Box::pin(async { Ok(futures::stream::empty().boxed()) })
     }
 }
 
@@ -118,6 +118,7 @@ static FRONT: LazyLock<Port> = LazyLock::new(|| {
     let key = AccessKey::new(identity, Zeroizing::new(SECRET.into()), None);
     directory.add_access_key(ACCESS_KEY_ID, key);
     let front = ApiConfig {
+        health: Arc::new(|_: &RegionName| true),
         cluster: Arc::new(Silent),
         scope: Scope::Cluster,
         authentication: Authentication::Enforced {

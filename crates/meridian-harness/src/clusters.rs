@@ -279,6 +279,7 @@ impl ClusterSettings {
             seed: seed_file.or(self.options.seed_file.as_ref()).cloned(),
             others: self.options.others.clone().map(OtherServices::at),
             default_account: self.options.default_account,
+            spare_wrapping_keys: self.options.spare_wrapping_keys.clone(),
             ..UpOptions::in_memory(regions)
         })
     }

@@ -62,6 +62,8 @@ pub struct ClusterOptions {
     pub default_account: meridian_kms::AccountId,
     /// Where to keep the history; a temporary file by default.
     pub history: Option<PathBuf>,
+    /// Shared by all runs of a plan and of its clones.
+    pub spare_wrapping_keys: meridian_node::SpareWrappingKeys,
 }
 
 impl Plan {

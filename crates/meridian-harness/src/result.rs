@@ -12,11 +12,12 @@ use crate::histories::Histories;
 use crate::trace::Trace;
 
 /// Why an application may have made no call.
-const NO_CALLS_CAUSES: [&str; 4] = [
+const NO_CALLS_CAUSES: [&str; 5] = [
     "the command ran no test that uses KMS",
     "the tests replace KMS with a mock, such as moto's mock_aws",
     "the code sets its own endpoint, such as LocalStack's; use --listen to serve that address",
     "the SDK is too old to read AWS_ENDPOINT_URL_KMS; --as-aws redirects it",
+    "the code starts its own cluster; in Python, use Cluster.start() instead of Cluster()",
 ];
 
 /// The verdict on the application.

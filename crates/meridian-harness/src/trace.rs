@@ -85,6 +85,7 @@ pub struct TracedRequest {
     /// That key before the first attempt.
     pub key_facts: Option<KeyFacts>,
     pub by_alias: bool,
+    pub is_grpc: bool,
     /// The region of a new replica or a new primary.
     pub target_region: Option<RegionName>,
     pub attempts: Vec<Attempt>,

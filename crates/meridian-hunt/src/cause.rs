@@ -53,7 +53,7 @@ impl Rule {
             ),
             Rule::NoRetries => (
                 "no-retries",
-                "Let the SDK retry, or retry throttling and server errors yourself, with backoff.",
+                "Turn on the retries of your SDK or gRPC channel, or retry throttling and server errors yourself, with backoff.",
             ),
             Rule::NotIdempotent => (
                 "not-idempotent",

@@ -90,3 +90,24 @@ pub fn is_crash(failure: &TestFailure) -> bool {
     ];
     CRASHES.iter().any(|it| failure.message.starts_with(it))
 }
+
+/// The error in one line. Python's gRPC errors have their status and message on further lines.
+pub fn summary(failure: &TestFailure) -> String {
+    const GRPC_ERROR: &str = " of RPC that terminated with:";
+    let with_status = || {
+        let (start, end) = failure.message.split_once(GRPC_ERROR)?;
+        // A plugin's details begin with the outermost error, and a traceback ends with it.
+        let (_, fields) = match failure.details.starts_with(start) {
+            true => failure.details.split_once(GRPC_ERROR)?,
+            false => failure.details.rsplit_once(GRPC_ERROR)?,
+        };
+        let field = |name| fields.lines().find_map(|it| it.trim().strip_prefix(name));
+        let (status, message) = (field("status = StatusCode.")?, field("details = ")?);
+        let (start, _) = start.rsplit_once('<')?;
+        Some(format!(
+            "{start}{status}: {}{end}",
+            message.trim_matches('"')
+        ))
+    };
+    with_status().unwrap_or_else(|| failure.message.clone())
+}

@@ -30,6 +30,7 @@ pub fn trace(text: &str) -> Trace {
                 test: Some((*test).into()),
                 ..Scope::default()
             },
+            is_grpc: false,
             stack: stack.split('<').map(frame).collect(),
             region: region(place),
             operation: (*operation).into(),

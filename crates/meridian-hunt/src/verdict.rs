@@ -8,7 +8,7 @@ use meridian_kms::{Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
 
 use crate::cause::{Cause, Rule, place};
-use crate::fatal_request::{is_crash, last_unhandled, named_in_error};
+use crate::fatal_request::{is_crash, last_unhandled, named_in_error, summary};
 use crate::finding::Severity;
 use crate::rules::SDK_ATTEMPTS;
 use crate::runner::Run;
@@ -101,7 +101,7 @@ impl<'a> Evidence<'a> {
             .unwrap_or_default();
         let rule = self.rule(blamed, fatal, named.is_some(), &failure, &requests);
         let in_fixture = failure.phase != Phase::Body || self.suite.is_in_fixture(requests[0]);
-        let mut problem = self.problem(rule, blamed, fatal, in_fixture, failure.message);
+        let mut problem = self.problem(rule, blamed, fatal, in_fixture, summary(&failure));
         let retries_forever = unhandled.is_some() && self.run.was_stopped_in(&self.faults[0].test);
         problem.is_direct = (named.is_some() || retries_forever)
             && (!fatal.faults.is_empty() || !self.suite.expects_error_of(fatal));
@@ -223,11 +223,13 @@ impl<'a> Evidence<'a> {
     ) -> Problem {
         let trigger = self.trigger_request(blamed);
         let frame = self.suite.frame(fatal);
-        let (file, function) = place(frame).unwrap_or_default();
+        // Baselines have IDs of gRPC findings that do not depend on a place.
+        let place_of = |it| place(self.suite.frame(it)).filter(|_| !it.is_grpc);
+        let (file, function) = place_of(fatal).unwrap_or_default();
         let own_code = Some(fatal.end())
             .filter(|it| !it.is_injected())
             .and_then(AttemptEnd::code);
-        let mut parts = match (rule, place(self.suite.frame(trigger))) {
+        let mut parts = match (rule, place_of(trigger)) {
             // One missing wait after a write breaks every reader.
             (Rule::StaleRead, Some((file, function))) => vec![file, function],
             (Rule::ReplicationLag | Rule::Rotation, Some((file, function))) => {

@@ -40,6 +40,7 @@ use history::History;
 pub use clock::RegionClock;
 pub use feed::{Due, FactKind, Feed, GREETING};
 pub use history::Position;
+pub use key_set_state::WATCH_KEY_SET;
 pub use last_usage::Use;
 pub use older_view::OlderPart;
 pub use peer::{Peer, Standing};

@@ -46,6 +46,7 @@ pub use routing::interception::{AfterCall, ArrivingCall, BeforeCall, CallOutcome
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,
 };
+pub use serving::wrapping_keys::SpareWrappingKeys;
 pub use snapshot::Snapshot;
 pub use topology::aws_regions::is_aws_region;
 pub use up::cluster::RunningCluster;

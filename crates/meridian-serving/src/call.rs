@@ -223,10 +223,7 @@ pub fn refusal_by_fault(effects: &CallEffects) -> Option<CallError> {
 ///
 /// # Errors
 /// The answer's own, or that a fault has lost it.
-pub fn pass_on(
-    effects: &CallEffects,
-    answer: Result<Response, CallError>,
-) -> Result<Response, CallError> {
+pub fn pass_on<T>(effects: &CallEffects, answer: Result<T, CallError>) -> Result<T, CallError> {
     match effects {
         CallEffects { reset: true, .. } => Err(CallError::Reset),
         CallEffects {

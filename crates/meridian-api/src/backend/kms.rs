@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, Request, Response};
-use meridian_proto::v1::KeySetState;
+use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
 
 use crate::error::call_error::CallError;
 
@@ -17,6 +17,9 @@ pub struct AuditContext {
     /// Whether AWS omits the IDs of this key's material from the record.
     pub hides_materials: bool,
 }
+
+/// The states of a watched key. The stream ends after an error, or when the key is deleted.
+pub type KeySetStates = BoxStream<'static, Result<KeySetState, CallError>>;
 
 /// One region, ready to be called.
 pub trait Kms: Send + Sync + 'static {
@@ -55,12 +58,13 @@ pub trait Kms: Send + Sync + 'static {
         async { Err(IamError::unavailable("IAM is not served here")) }.boxed()
     }
 
-    /// The state of a key set as this region sees it: at once, and again after
-    /// every change. An empty `key_id` means every key of the region. The
-    /// stream ends after an error, or when the watched key is gone.
+    /// Opens a stream of a key's state as this region sees it: at once, and after every change.
+    ///
+    /// # Errors
+    /// As for DescribeKey.
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>>;
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>>;
 }

@@ -17,6 +17,7 @@ pub enum Scope {
     Region(String),
 }
 
+#[derive(Clone)]
 pub(crate) struct Regions {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) scope: Scope,

@@ -4,3 +4,4 @@ mod default_reason;
 pub(crate) mod observation;
 pub(crate) mod observer;
 pub(crate) mod request_record;
+pub(crate) mod stream_observation;

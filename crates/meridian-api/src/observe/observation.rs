@@ -15,6 +15,8 @@ use crate::error::message_size::http_message;
 use crate::error::protocol_error::ProtocolError;
 use crate::observe::observer::{Observer, RefusedCall};
 use crate::observe::request_record::RequestRecord;
+use crate::observe::stream_observation::StreamObservation;
+use crate::request::lookup::{is_lookup_operation, is_own_client};
 use crate::request::request_id::RequestId;
 
 /// No key ARN is longer.
@@ -47,6 +49,7 @@ pub(crate) struct Observation<'a> {
     audit_record: Option<Box<PendingRecord>>,
     /// Set if the request log has sampled the request.
     log_record: Option<Box<RequestRecord>>,
+    is_own_client: bool,
     is_reported: bool,
 }
 
@@ -63,6 +66,7 @@ impl Observers {
     pub(crate) fn begin(&self, request_id: RequestId, head: &Parts) -> Observation<'_> {
         let mut observation = Observation::new(&*self.observer, request_id);
         observation.region.clone_from(&self.port_region);
+        observation.is_own_client = is_own_client(&head.headers);
         observation.audit_record = self
             .audit_log
             .as_ref()
@@ -94,6 +98,7 @@ impl<'a> Observation<'a> {
             query: None,
             audit_record: None,
             log_record: None,
+            is_own_client: false,
             is_reported: false,
         }
     }
@@ -110,8 +115,16 @@ impl<'a> Observation<'a> {
         observation
     }
 
-    pub(crate) fn has_outcome(&self) -> bool {
-        self.outcome != CANCELLED
+    fn is_lookup(&self) -> bool {
+        let operation = self.query.as_ref().map_or(self.operation, |it| &it.action);
+        self.is_own_client && is_lookup_operation(operation)
+    }
+
+    /// Tells the region if the request is a lookup, so that a test run does not count it.
+    pub(crate) fn mark_lookup(&self, caller: &mut Caller) {
+        if self.is_lookup() {
+            caller.invocation = Some(Caller::LOOKUP.to_owned());
+        }
     }
 
     /// Adds a decoded request to KMS.
@@ -150,14 +163,16 @@ impl<'a> Observation<'a> {
         let message = message.map(http_message);
         let message = message.as_deref();
         self.outcome = code;
-        self.observer.refused(&RefusedCall {
-            region: self.region.as_ref().map_or("", RegionName::as_str),
-            operation: self.operation,
-            key_id: self.key_id.as_deref(),
-            code,
-            message: message.unwrap_or_default(),
-            reason,
-        });
+        if !self.is_lookup() {
+            self.observer.refused(&RefusedCall {
+                region: self.region.as_ref().map_or("", RegionName::as_str),
+                operation: self.operation,
+                key_id: self.key_id.as_deref(),
+                code,
+                message: message.unwrap_or_default(),
+                reason,
+            });
+        }
         if let Some(record) = &mut self.audit_record {
             record.set_error(message);
         }
@@ -226,9 +241,25 @@ impl<'a> Observation<'a> {
         }
     }
 
-    /// The request starts a stream, which has no record and counts itself when it ends.
-    pub(crate) fn discard(&mut self) {
+    /// The request has no counterpart in CloudTrail.
+    pub(crate) fn skip_audit(&mut self) {
+        self.audit_record = None;
+    }
+
+    /// The request has opened a stream, which reports to the observer from now on.
+    pub(crate) fn open_stream(&mut self, observer: Arc<dyn Observer>) -> StreamObservation {
         self.is_reported = true;
+        let stream = StreamObservation {
+            observer,
+            started: self.started,
+            region: self.region.as_ref().map_or("", RegionName::as_str).into(),
+            operation: self.operation,
+            outcome: "ok",
+            is_lookup: self.is_lookup(),
+            log_record: self.log_record.take(),
+        };
+        stream.log();
+        stream
     }
 
     /// Reports the request, unless that has happened already.
@@ -251,13 +282,13 @@ impl<'a> Observation<'a> {
             None => Ok(()),
         };
         if let Some(mut record) = self.log_record.take() {
+            record.lookup = self.is_lookup();
             record.end(region, operation, outcome, self.started);
             self.observer.log(*record);
         }
         if self.query.is_none() {
-            let elapsed = self.started.elapsed();
-            self.observer
-                .finished(region, self.operation, self.outcome, elapsed);
+            let labels = (region, self.operation, self.outcome);
+            self.observer.count(labels, self.is_lookup(), self.started);
         }
         written
     }

@@ -23,7 +23,18 @@ pub trait Observer: Send + Sync {
         elapsed: Duration,
     );
 
-    /// A request has failed. Called before [`Observer::finished`].
+    /// Called instead of [`Observer::finished`] for a [lookup](RequestRecord::lookup).
+    fn lookup_finished(
+        &self,
+        region: &str,
+        operation: &'static str,
+        outcome: &'static str,
+        elapsed: Duration,
+    ) {
+        self.finished(region, operation, outcome, elapsed);
+    }
+
+    /// A request that is no lookup has failed. Called before [`Observer::finished`].
     fn refused(&self, _call: &RefusedCall<'_>) {}
 
     /// Whether the request log wants a request that has just arrived.
@@ -49,4 +60,19 @@ pub struct RefusedCall<'a> {
     pub code: &'static str,
     pub message: &'a str,
     pub reason: Option<&'a Reason>,
+}
+
+impl dyn Observer + '_ {
+    /// Counts a request that has ended, by its region, operation and outcome.
+    pub(crate) fn count(
+        &self,
+        (region, operation, outcome): (&str, &'static str, &'static str),
+        is_lookup: bool,
+        started: Instant,
+    ) {
+        match is_lookup {
+            true => self.lookup_finished(region, operation, outcome, started.elapsed()),
+            false => self.finished(region, operation, outcome, started.elapsed()),
+        }
+    }
 }

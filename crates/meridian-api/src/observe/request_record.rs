@@ -14,9 +14,7 @@ use crate::auth::sigv4::Credential;
 use crate::backend::kms::Kms;
 use crate::backend::machine_clock::machine_now_ms;
 use crate::observe::default_reason::default_reason;
-
-/// Meridian's own console names itself in this header.
-const CLIENT: &str = "x-meridian-client";
+use crate::request::lookup::CLIENT;
 
 // Limits that keep a record small whatever a client sends.
 const NAME_BYTES_MAX: usize = 256;
@@ -40,6 +38,9 @@ pub struct RequestRecord {
     pub user_agent: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client: Option<String>,
+    /// Whether one of Meridian's own clients made it, to find a key or to wait for a state.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lookup: bool,
     pub operation: String,
     /// The key as the request named it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,7 +77,7 @@ impl RequestRecord {
             id: request_id.to_owned(),
             region: credential.map(|it| short_name(it.region)),
             user_agent: header(USER_AGENT.as_str()),
-            client: header(CLIENT),
+            client: header(CLIENT.as_str()),
             ..RequestRecord::default()
         })
     }

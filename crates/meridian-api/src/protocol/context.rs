@@ -26,13 +26,14 @@ impl ApiContext {
     pub(super) fn execute<'a>(
         &self,
         (region, kms): (&RegionName, &'a dyn Kms),
-        caller: Caller,
+        mut caller: Caller,
         request: Request,
         observation: &'a mut Observation<'_>,
     ) -> impl Future<Output = Result<Response, CallError>> {
         let operation = request.operation();
         let redacted = (self.without_secrets)(&request);
         let public = redacted.as_ref().unwrap_or(&request);
+        observation.mark_lookup(&mut caller);
         observation.set_request(kms, &caller, public);
         let response = match self.validator.check(region, caller.account, public) {
             Ok(()) => kms.call(caller, request),

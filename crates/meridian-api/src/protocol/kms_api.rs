@@ -32,7 +32,7 @@ pub(crate) struct KmsApi {
 
 impl KmsApi {
     pub(crate) fn new(context: ApiContext, observers: Observers) -> KmsApi {
-        let grpc = GrpcServices::new(context.authenticator.clone(), observers.observer.clone());
+        let grpc = GrpcServices::new(observers.observer.clone());
         KmsApi {
             context,
             grpc,
@@ -83,8 +83,10 @@ impl KmsApi {
                     response.boxed().await
                 }
                 Protocol::Grpc => {
-                    let request = Request::from_parts(head, Body::new(body));
-                    self.grpc.answer(context, request, &mut observation).await
+                    let body = Body::new(body);
+                    self.grpc
+                        .answer(context, &mut head, body, &mut observation)
+                        .await
                 }
             };
             match observation.finish() {

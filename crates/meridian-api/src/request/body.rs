@@ -15,7 +15,7 @@ pub(crate) const BODY_BYTES_MAX: usize = 1 << 20;
 const DISCARDED_BYTES_MAX: usize = 16 << 20;
 
 /// The prefix of a gRPC message: a compression flag and the length.
-const GRPC_PREFIX_BYTES: usize = 5;
+pub(crate) const GRPC_PREFIX_BYTES: usize = 5;
 
 /// Reads the whole body, without a copy if it arrives in one piece.
 pub(crate) async fn read<B>(body: B) -> Result<Bytes, ProtocolError>

@@ -2,6 +2,8 @@
 
 pub(crate) mod body;
 pub(crate) mod client;
+pub(crate) mod connection_closer;
 pub(crate) mod header;
+pub(crate) mod lookup;
 pub(crate) mod protocol;
 pub(crate) mod request_id;

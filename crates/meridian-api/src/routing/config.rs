@@ -10,12 +10,14 @@ use crate::audit::pending_record::AuditLog;
 use crate::auth::authentication::Authentication;
 use crate::auth::authenticator::Authenticator;
 use crate::backend::cluster::Cluster;
+use crate::backend::health::RegionHealth;
 use crate::backend::regions::{Regions, Scope};
 use crate::limits::throttle::Throttle;
 use crate::limits::validator::Validator;
 use crate::observe::observation::Observers;
 use crate::observe::observer::Observer;
 use crate::protocol::context::ApiContext;
+use crate::protocol::grpc::health::HealthService;
 use crate::protocol::kms_api::KmsApi;
 use crate::routing::administration::Administration;
 use crate::routing::port::Port;
@@ -24,6 +26,7 @@ use crate::routing::port::Port;
 pub struct ApiConfig {
     pub cluster: Arc<dyn Cluster>,
     pub scope: Scope,
+    pub health: Arc<dyn RegionHealth>,
     pub authentication: Authentication,
     /// Enforces request quotas.
     pub throttle: Option<Arc<Throttle>>,
@@ -84,6 +87,10 @@ impl ApiConfig {
             audit_log,
             port_region: authenticator.regions.port_region(),
         };
+        let health = HealthService {
+            regions: authenticator.regions.clone(),
+            health: self.health,
+        };
         let context = ApiContext {
             authenticator,
             validator: Validator {
@@ -93,6 +100,7 @@ impl ApiConfig {
         };
         Port::new(
             KmsApi::new(context, observers),
+            health,
             public.merge(administration),
         )
     }

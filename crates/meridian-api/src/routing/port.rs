@@ -17,6 +17,7 @@ use http_body::Body;
 use tonic_web::GrpcWebLayer;
 use tower::{BoxError, Layer as _, Service, ServiceExt as _, service_fn};
 
+use crate::protocol::grpc::health::HealthService;
 use crate::protocol::grpc::standard_services;
 use crate::protocol::kms_api::KmsApi;
 use crate::request::protocol::{Protocol, is_form, is_grpc_web, is_key_service};
@@ -49,12 +50,12 @@ struct Others {
 }
 
 impl Port {
-    pub(super) fn new(api: KmsApi, routes: Router) -> Port {
+    pub(super) fn new(api: KmsApi, health: HealthService, routes: Router) -> Port {
         let api = Arc::new(api);
         let fallback = Router::new().fallback(unrouted).with_state(api.clone());
         Port {
             api: Some(api),
-            routes: standard_services::add_to(fallback).merge(routes),
+            routes: standard_services::add_to(fallback, health).merge(routes),
             others: None,
         }
     }

@@ -10,7 +10,7 @@ use axum::response::Response;
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, Either, select};
 use futures::stream::FuturesUnordered;
-use http::{Extensions, Request};
+use http::{Extensions, Request, Version};
 use hyper::body::Incoming;
 use hyper::service::Service;
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -19,6 +19,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::error::call_error::ResetConnection;
+use crate::request::connection_closer::ConnectionCloser;
+use crate::request::protocol::KEY_SETS;
 use crate::routing::port::Port;
 use crate::server::connection::{Connection, Connections};
 use crate::server::connection_limiter::{InFlightGuard, Permit, RequestCounts};
@@ -85,7 +87,9 @@ async fn serve_connection(
     mut stopping: watch::Receiver<bool>,
 ) {
     let permit = accepted.permit;
+    let closer = ConnectionCloser::default();
     let service = ConnectionService {
+        closer: closer.clone(),
         port,
         extensions: accepted.extensions,
         counts: permit.as_ref().map(Permit::counts),
@@ -101,15 +105,17 @@ async fn serve_connection(
             }
         };
         tokio::select! {
+            () = closer.requested() => Close::Reset,
             () = revoked => Close::Idle,
             () = is_set(&mut stopping) => Close::Stopping,
         }
     };
-    // Both signals take a lock that all connections share whenever they are polled. In this set they
+    // The signals take locks, some shared by all connections, whenever they are polled. In this set they
     // are polled only after they have fired, and not for every request.
     let mut must_close = FuturesUnordered::from_iter([must_close]);
     let ended = match select(must_close.next(), connection.as_mut()).await {
         Either::Right((ended, _)) => ended,
+        Either::Left((Some(Close::Reset), _)) => Ok(()),
         Either::Left((why, mut connection)) => {
             connection.as_mut().graceful_shutdown();
             match why {
@@ -117,7 +123,7 @@ async fn serve_connection(
                     let ended = tokio::time::timeout(CLOSE_TIME_MAX, connection).await;
                     ended.unwrap_or(Ok(()))
                 }
-                Some(Close::Stopping) | None => connection.await,
+                _ => connection.await,
             }
         }
     };
@@ -129,6 +135,7 @@ async fn serve_connection(
 /// Why the server closes a connection.
 enum Close {
     Idle,
+    Reset,
     Stopping,
 }
 
@@ -139,6 +146,7 @@ async fn is_set(flag: &mut watch::Receiver<bool>) {
 
 /// The requests of one connection.
 struct ConnectionService {
+    closer: ConnectionCloser,
     port: Port,
     extensions: Extensions,
     counts: Option<Arc<RequestCounts>>,
@@ -151,9 +159,13 @@ impl Service<Request<Incoming>> for ConnectionService {
 
     fn call(&self, mut request: Request<Incoming>) -> Self::Future {
         request.extensions_mut().extend(self.extensions.clone());
+        if request.uri().path().starts_with(KEY_SETS) {
+            request.extensions_mut().insert(self.closer.clone());
+        }
         let in_flight = self.counts.clone().map(InFlightGuard::new);
         let request = request.map(|body| RequestBody::new(body, self.counts.clone()));
         InFlight {
+            closer: (request.version() == Version::HTTP_2).then(|| self.closer.clone()),
             response: self.port.answer(request, or_reset),
             guard: in_flight,
         }
@@ -164,6 +176,8 @@ impl Service<Request<Incoming>> for ConnectionService {
 struct InFlight {
     response: BoxFuture<'static, io::Result<Response>>,
     guard: Option<InFlightGuard>,
+    /// Only for HTTP/2.
+    closer: Option<ConnectionCloser>,
 }
 
 impl Future for InFlight {
@@ -172,6 +186,12 @@ impl Future for InFlight {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let response = ready!(self.response.as_mut().poll(cx));
         self.guard = None;
+        if let (Err(_), Some(closer)) = (&response, &self.closer) {
+            // An error would reach the client first, as a reset of this one stream.
+            closer.close();
+            self.response = Box::pin(std::future::pending());
+            return Poll::Pending;
+        }
         Poll::Ready(response)
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::Router;
 use futures::future::BoxFuture;
-use futures::stream::{BoxStream, StreamExt};
+use futures::stream::StreamExt;
 use meridian_api::{
     Administration, AdministrativeCall, ApiConfig, Auditor, Authentication, CallError, Cluster,
     Kms, Observer, Port, Scope, Throttle,
@@ -38,16 +38,17 @@ impl Kms for FakeKms {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<v1::KeySetState, CallError>> {
+        request: v1::WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<meridian_api::KeySetStates, CallError>> {
         self.calls.lock().unwrap().push((caller, "WatchKeySet"));
         let state = |version| v1::KeySetState {
             region: self.region.clone(),
-            key_id: key_id.clone(),
+            key_id: request.key_id().to_owned(),
             version,
             ..Default::default()
         };
-        futures::stream::iter([Ok(state(1)), Ok(state(2)), Err(CallError::NoLeader)]).boxed()
+        let states = [Ok(state(1)), Ok(state(2)), Err(CallError::NoLeader)];
+        Box::pin(async { Ok(futures::stream::iter(states).boxed()) })
     }
 }
 
@@ -191,6 +192,7 @@ impl FakeCluster {
     fn port(self: &Arc<Self>, scope: Scope, authentication: Authentication, more: Router) -> Port {
         let observer = self.log.clone();
         ApiConfig {
+            health: Arc::new(|_: &RegionName| true),
             cluster: self.clone(),
             scope,
             authentication,

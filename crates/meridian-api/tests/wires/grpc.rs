@@ -222,6 +222,7 @@ async fn a_watched_key_set_is_told_until_an_error_ends_it() {
     let mut client = KeySetsClient::new(channel(cluster.front()).await);
     let message = v1::WatchKeySetRequest {
         key_id: Some("mrk-1".into()),
+        ..Default::default()
     };
     let request = with(message, &[("x-meridian-region", "us-east-1")]);
     let mut states = client.watch_key_set(request).await.unwrap().into_inner();
@@ -239,6 +240,7 @@ async fn what_to_watch_is_checked_like_any_request() {
     let mut client = KeySetsClient::new(channel(cluster(&["eu-west-1"], answer).front()).await);
     let message = v1::WatchKeySetRequest {
         key_id: Some(String::new()),
+        ..Default::default()
     };
     let status = client.watch_key_set(message).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);

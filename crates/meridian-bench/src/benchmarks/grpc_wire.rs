@@ -114,7 +114,7 @@ async fn compare(
             figure: rounds[0].median().to_string(),
             against: format!("null {}", rounds[1].median()),
             ratio: Some(rounds[0].ratio_to(&rounds[1])),
-            target: (in_flight == 64).then_some(Target::AtLeast(0.7)),
+            target: (in_flight == 64).then_some(Target::AtLeast(0.9)),
         });
     }
     Ok(())

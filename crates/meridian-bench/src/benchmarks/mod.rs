@@ -8,6 +8,7 @@ mod from_audit;
 mod growth;
 mod grpc_wire;
 mod idle;
+mod imported_rotation;
 mod json_wire;
 mod long_report;
 mod long_scenario;
@@ -46,6 +47,8 @@ pub enum Benchmark {
     CreateKey,
     /// From the last replica's import to PENDING_ROTATION at the primary
     PendingRotation,
+    /// CPU time of an imported rotation with RSA_4096 wrapping keys, after a reset
+    ImportedRotation,
     /// Resident memory for each key and node
     Memory,
     /// Disk space of a region whose keys have changed many times
@@ -97,6 +100,7 @@ impl Benchmark {
             Benchmark::PendingRotation => {
                 "Last import answered, to PENDING_ROTATION at the primary"
             }
+            Benchmark::ImportedRotation => "An imported rotation with RSA_4096 wrapping keys",
             Benchmark::Memory => "Resident memory: a cluster with keys against one without",
             Benchmark::Disk => "Disk space of three nodes in one process",
             Benchmark::Start => "Start of a cluster",
@@ -128,6 +132,7 @@ impl Benchmark {
             Benchmark::RequestLog => request_log::run(effort, report).await,
             Benchmark::CreateKey => create_key::run(effort, report).await,
             Benchmark::PendingRotation => pending_rotation::run(effort, report).await,
+            Benchmark::ImportedRotation => imported_rotation::run(effort, report).await,
             Benchmark::Memory => memory::run(effort, report).await,
             Benchmark::Disk => disk::run(report).await,
             Benchmark::Start => start::run(effort, report).await,

@@ -23,10 +23,7 @@ pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     for _ in 0..effort.rounds {
         let server = Server::ephemeral_cluster(&REGIONS, 3).await?;
         let started = cpu_micros(server.pid())?;
-        let address = server.address();
-        let request =
-            format!("POST /reset HTTP/1.1\r\nHost: {address}\r\nContent-Length: 0\r\n\r\n");
-        let mut client = Http1::connect(address, request.into()).await?;
+        let mut client = reset_client(&server).await?;
         let began = Instant::now();
         for _ in 0..RESETS {
             client.send().await?;
@@ -53,4 +50,11 @@ pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
         target: Some(Target::AtMost(1.0)),
     });
     Ok(())
+}
+
+/// A client whose every request resets the cluster.
+pub async fn reset_client(server: &Server) -> anyhow::Result<Http1> {
+    let address = server.address();
+    let request = format!("POST /reset HTTP/1.1\r\nHost: {address}\r\nContent-Length: 0\r\n\r\n");
+    Http1::connect(address, request.into()).await
 }

@@ -1,4 +1,4 @@
-"""Loads Meridian's plugins when botocore or pytest is imported, then the user's sitecustomize.
+"""Loads Meridian's plugins with botocore, grpc and pytest, and runs the user's sitecustomize.
 
 Every Python process of the command runs this file, so it imports as little as possible.
 """
@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 DIRECTORY = os.path.dirname(os.path.abspath(__file__))
+GRPC_CHANNELS = ("grpc._channel", "grpc.aio._channel")
 
 
 def after_import(module: Any) -> None:
@@ -29,10 +30,14 @@ def after_import(module: Any) -> None:
         import meridian_botocore
 
         meridian_botocore.skip_backoff(module)
+    elif module.__name__ in GRPC_CHANNELS:
+        import meridian_grpc
+
+        meridian_grpc.announce_requests(module)
 
 
 class ImportHook:
-    MODULES = ("_pytest.config", "botocore.handlers", "botocore.endpoint")
+    MODULES = ("_pytest.config", "botocore.handlers", "botocore.endpoint", *GRPC_CHANNELS)
 
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: Any = None

@@ -48,6 +48,9 @@ impl AppEnv {
         let mut env = AppEnv::default();
         env.insert("AWS_ENDPOINT_URL_KMS", endpoint);
         env.insert("MERIDIAN_ENDPOINT", endpoint);
+        if let Some(target) = grpc_target(endpoint) {
+            env.insert("MERIDIAN_GRPC_TARGET", &target);
+        }
         // Unsetting these is not enough: the config file may have them too.
         env.insert("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
         env.insert("AWS_USE_FIPS_ENDPOINT", "false");
@@ -155,6 +158,18 @@ impl AppEnv {
     }
 }
 
+/// The `host:port` of an endpoint, which gRPC clients take instead of a URL.
+fn grpc_target(endpoint: &str) -> Option<String> {
+    let uri = endpoint.parse::<http::Uri>().ok()?;
+    let default_port = if uri.scheme_str() == Some("https") {
+        443
+    } else {
+        80
+    };
+    let port = uri.port_u16().unwrap_or(default_port);
+    Some(format!("{}:{port}", uri.host()?))
+}
+
 /// The user's `NO_PROXY` with loopback and the cluster's host.
 fn no_proxy(endpoint: &str) -> String {
     let own = ["no_proxy", "NO_PROXY"].map(|it| env_var(&[it]).unwrap_or_default());
@@ -179,6 +194,21 @@ fn no_proxy(endpoint: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_grpc_target_always_has_a_port() {
+        for (endpoint, target) in [
+            ("http://127.0.0.1:4599/", "127.0.0.1:4599"),
+            ("http://[::1]:4599", "[::1]:4599"),
+            ("http://kms", "kms:80"),
+            ("https://kms", "kms:443"),
+        ] {
+            assert_eq!(
+                AppEnv::for_kms(endpoint).set["MERIDIAN_GRPC_TARGET"],
+                target
+            );
+        }
+    }
 
     #[test]
     fn a_key_gets_a_variable_by_its_name() {

@@ -46,7 +46,9 @@ const FILES: &[(&str, &str)] = embed![
     "node/vitest.cjs",
     "python/meridian_botocore.py",
     "python/meridian_events.py",
+    "python/meridian_grpc.py",
     "python/meridian_pytest.py",
+    "python/meridian_stack.py",
     "python/sitecustomize.py",
     "run-test-binary.sh",
 ];

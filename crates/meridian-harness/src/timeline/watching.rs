@@ -24,12 +24,17 @@ pub fn follow(
         let (key, key_id) = (key.to_owned(), key_id.to_owned());
         tasks.spawn(async move {
             loop {
-                if let Ok(mut states) = region.watch_key_set(&key_id).await {
-                    while let Ok(Some(state)) = states.message().await {
-                        run.seen(&key, region.name(), Some(state));
+                match region.watch_key_set(&key_id).await {
+                    Ok(mut states) => {
+                        while let Ok(Some(state)) = states.message().await {
+                            run.seen(&key, region.name(), Some(state));
+                        }
                     }
-                } else {
-                    run.seen(&key, region.name(), None);
+                    Err(error) if error.is("NotFoundException") => {
+                        run.seen(&key, region.name(), None)
+                    }
+                    // While a region is down, its last known state stands.
+                    Err(_) => {}
                 }
                 tokio::time::sleep(REOPEN_PAUSE).await;
             }

@@ -93,6 +93,8 @@ impl TraceBuilder {
         let known = call.invocation.as_ref();
         let known = known.and_then(|id| self.by_invocation.get(id).copied());
         let index = known.unwrap_or_else(|| self.request_of(call));
+        let invocation = call.invocation.clone();
+        self.by_invocation.extend(invocation.map(|id| (id, index)));
         self.trace.requests[index].attempts.push(Attempt {
             request_id: call.request_id.clone(),
             end: AttemptEnd::NoResponse,
@@ -105,8 +107,11 @@ impl TraceBuilder {
         let announced = announced.and_then(|id| self.announced.remove(id));
         let (test, stack) = announced.unwrap_or_default();
         let scope = self.scope_of(test);
-        // Without invocation IDs, a retry is the same call again after an injected error.
-        if let (None, Some(&last)) = (&call.invocation, self.last_of_test.get(&scope.test)) {
+        // Without an AWS SDK, the application may have its own retry loop: the same call again after
+        // an injected error.
+        if (call.invocation.is_none() || call.is_grpc())
+            && let Some(&last) = self.last_of_test.get(&scope.test)
+        {
             let it = &self.trace.requests[last];
             let is_same = it.operation == call.operation && it.region == call.region;
             if is_same && it.end().is_injected() {
@@ -115,8 +120,6 @@ impl TraceBuilder {
         }
         let index = self.trace.requests.len();
         self.last_of_test.insert(scope.test.clone(), index);
-        let invocation = call.invocation.clone();
-        self.by_invocation.extend(invocation.map(|id| (id, index)));
         self.trace.requests.push(TracedRequest {
             scope,
             stack,
@@ -125,6 +128,7 @@ impl TraceBuilder {
             key: call.key,
             key_facts: None,
             by_alias: call.by_alias,
+            is_grpc: call.is_grpc(),
             target_region: call.target_region.clone(),
             attempts: Vec::new(),
             faults: Vec::new(),

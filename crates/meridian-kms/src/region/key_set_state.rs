@@ -4,11 +4,14 @@
 use meridian_crypto::MaterialId;
 use meridian_proto::v1;
 
-use crate::arn::KeyRef;
+use crate::arn::{KeyRef, RegionName};
 use crate::key::{Key, Role};
 use crate::key_set::{MaterialState, Origin, RegisteredMaterial, ReplicaReport, ReportedState};
 use crate::region::Region;
 use crate::vec_map::VecSet;
+
+/// The name of the gRPC stream in faults, metrics and the request log.
+pub const WATCH_KEY_SET: &str = "WatchKeySet";
 
 impl Region {
     /// The set's state as this region knows it; `deleted` once the key is gone.
@@ -59,7 +62,8 @@ impl Region {
             .as_ref()
             .filter(|over| over.to != key.shared.primary)
             .map(|over| over.to.to_string());
-        state.next_rotation_waits_for = waits_for(self, key);
+        state.rotation_waits_for_regions = awaited_regions(self, key);
+        state.next_rotation_waits_for = waits_for(self, key, &state.rotation_waits_for_regions);
         state
     }
 }
@@ -100,7 +104,7 @@ fn members(region: &Region, key: &Key) -> Vec<v1::KeySetMember> {
     let mut regions: Vec<_> = key.shared.replicas.keys().collect();
     regions.push(&key.shared.primary);
     regions.sort();
-    let member = |name: &crate::arn::RegionName| {
+    let member = |name: &RegionName| {
         let mut member = v1::KeySetMember {
             region: name.to_string(),
             is_primary: *name == key.shared.primary,
@@ -129,8 +133,33 @@ fn reported(report: &ReplicaReport) -> &'static str {
     }
 }
 
+/// The regions whose acknowledgement is missing, as far as this region knows.
+fn awaited_regions(region: &Region, key: &Key) -> Vec<String> {
+    let (shared, reports) = (&key.shared, key.reports());
+    if key.is_primary() && shared.rotation.is_some() {
+        return shared
+            .unprepared(reports)
+            .map(ToString::to_string)
+            .collect();
+    }
+    let Some(pending) = shared
+        .pending()
+        .filter(|_| shared.origin == Origin::External)
+    else {
+        return Vec::new();
+    };
+    let mut missing = Vec::new();
+    if key.sealed(&pending.id).is_none() {
+        missing.push(region.name());
+    }
+    if key.is_primary() && pending.state != MaterialState::PendingRotation {
+        missing.extend(shared.lacking(&pending.id, reports));
+    }
+    missing.into_iter().map(ToString::to_string).collect()
+}
+
 /// Nothing when a rotation could be asked for, or is not possible at all.
-fn waits_for(region: &Region, key: &Key) -> Vec<String> {
+fn waits_for(region: &Region, key: &Key, awaited_regions: &[String]) -> Vec<String> {
     if !key.is_primary() {
         return match &key.shared.hand_over {
             Some(_) if key.has_given_up() => {
@@ -143,10 +172,9 @@ fn waits_for(region: &Region, key: &Key) -> Vec<String> {
             None => vec![format!("the primary, {}, decides", key.shared.primary)],
         };
     }
-    let reports = key.reports();
     if key.shared.rotation.is_some() {
-        let unprepared = key.shared.unprepared(reports);
-        let reasons: Vec<String> = unprepared
+        let reasons: Vec<String> = awaited_regions
+            .iter()
             .map(|member| format!("{member} to confirm the rotation"))
             .collect();
         return match reasons.is_empty() {
@@ -164,13 +192,8 @@ fn waits_for(region: &Region, key: &Key) -> Vec<String> {
         return Vec::new();
     }
     let id = short(&pending.id);
-    let mut missing = Vec::new();
-    if key.sealed(&pending.id).is_none() {
-        missing.push(region.name());
-    }
-    missing.extend(key.shared.lacking(&pending.id, reports));
-    missing
-        .into_iter()
+    awaited_regions
+        .iter()
         .map(|member| format!("{member} to import key material {id}"))
         .collect()
 }

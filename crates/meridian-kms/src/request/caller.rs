@@ -30,6 +30,16 @@ pub struct Caller {
     pub client: ClientInfo,
 }
 
+impl Caller {
+    /// The `invocation` of a read with which one of Meridian's own clients finds a key or waits for a
+    /// state.
+    pub const LOOKUP: &'static str = "lookup";
+
+    pub fn is_lookup(&self) -> bool {
+        self.invocation.as_deref() == Some(Caller::LOOKUP)
+    }
+}
+
 /// What the connection and the headers of a request tell policies. It goes with the request to
 /// other nodes and regions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

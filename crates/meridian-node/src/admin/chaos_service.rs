@@ -17,6 +17,7 @@ use tonic::{Request, Response, Status};
 
 use crate::admin::verdict::judge;
 use crate::faults::active_faults::ActiveFaults;
+use crate::members::survey::wait_for_leader;
 use crate::peers::directory::Directory;
 use crate::peers::leaders::Leaders;
 use crate::routing::all_regions::AllRegions;
@@ -143,7 +144,7 @@ impl ChaosService {
         }
         let id = uuid::Uuid::new_v4().simple().to_string()[..8].to_owned();
         let fault = Fault::checked(fault, &nodes, id, machine_now_ms());
-        let fault = fault.map_err(|error| invalid_argument(error.to_string()))?;
+        let mut fault = fault.map_err(|error| invalid_argument(error.to_string()))?;
         if fault.kind().simulated {
             let name = fault.kind().effect;
             let why = format!(
@@ -157,6 +158,12 @@ impl ChaosService {
             let failed =
                 |_| Status::internal(format!("{name} failed to start; see the cluster's log"));
             region.start().await.map_err(failed)?;
+        }
+        if let Some(region) = fault.leader_region() {
+            self.check_allowed()?;
+            let leader = wait_for_leader(&self.directory, region).await;
+            let resolved = fault.resolve_leader(leader);
+            resolved.map_err(|error| invalid_argument(error.to_string()))?;
         }
         let id = fault.id.clone();
         if let (At::Keys(keys), Effect::ExpireMaterial(())) = (&fault.at, &fault.effect) {

@@ -6,6 +6,7 @@ use futures::future::{join, join_all};
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::{DescribeRequest, DescribeResponse, NodeProblem, StatusResponse};
 use meridian_raft::NodeId;
+use meridian_serving::time_limits;
 
 use crate::peers::directory::Directory;
 use crate::peers::node_problem::{self, NOT_A_MEMBER};
@@ -100,6 +101,23 @@ pub async fn survey_region(directory: &Directory, addresses: &RegionAddresses) -
         voters,
         non_voters,
     }
+}
+
+/// The ID of a region's leader. It waits for an election as long as a request does.
+pub async fn wait_for_leader(directory: &Directory, region: &str) -> Option<NodeId> {
+    let all = directory.all();
+    let addresses = all.iter().find(|it| it.region.as_str() == region)?;
+    let elected = async {
+        loop {
+            if let Some(leader) = survey_region(directory, addresses).await.leader() {
+                return leader.node_id;
+            }
+            tokio::time::sleep(time_limits::LEADER_CHECK).await;
+        }
+    };
+    tokio::time::timeout(time_limits::LEADER, elected)
+        .await
+        .ok()
 }
 
 async fn survey_node(directory: &Directory, region: &RegionName, node: NodeAddress) -> NodeSurvey {

@@ -109,7 +109,19 @@ impl Observer for Metrics {
             micros = elapsed.as_micros(),
             "request"
         );
-        self.requests.observe(region, operation, outcome, elapsed);
+        self.requests
+            .observe(region, operation, outcome, elapsed, false);
+    }
+
+    fn lookup_finished(
+        &self,
+        region: &str,
+        operation: &'static str,
+        outcome: &'static str,
+        elapsed: Duration,
+    ) {
+        self.requests
+            .observe(region, operation, outcome, elapsed, true);
     }
 }
 

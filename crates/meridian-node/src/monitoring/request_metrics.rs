@@ -8,7 +8,7 @@ use std::time::Duration;
 use hashbrown::{Equivalent, HashMap};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric};
-use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::counter::{ConstCounter, Counter};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
 /// The requests of a process. Every request is counted in the end, so that one
@@ -40,7 +40,9 @@ impl Equivalent<Labels> for Sought<'_> {
 
 #[derive(Debug)]
 struct Answered {
+    /// Without the lookups of Meridian's own clients.
     count: Counter,
+    lookups: Counter,
     seconds: Histogram,
 }
 
@@ -48,6 +50,7 @@ impl Default for Answered {
     fn default() -> Answered {
         Answered {
             count: Counter::default(),
+            lookups: Counter::default(),
             // 50 µs to 6.5 s.
             seconds: Histogram::new(exponential_buckets(0.000_05, 2.0, 18)),
         }
@@ -55,8 +58,11 @@ impl Default for Answered {
 }
 
 impl Answered {
-    fn observe(&self, elapsed: Duration) {
-        self.count.inc();
+    fn observe(&self, elapsed: Duration, is_lookup: bool) {
+        match is_lookup {
+            true => self.lookups.inc(),
+            false => self.count.inc(),
+        };
         self.seconds.observe(elapsed.as_secs_f64());
     }
 }
@@ -69,6 +75,7 @@ impl RequestMetrics {
         operation: &'static str,
         outcome: &'static str,
         elapsed: Duration,
+        is_lookup: bool,
     ) {
         let sought = Sought {
             region,
@@ -77,7 +84,7 @@ impl RequestMetrics {
         };
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
         if let Some(answered) = known.get(&sought) {
-            return answered.observe(elapsed);
+            return answered.observe(elapsed, is_lookup);
         }
         drop(known);
         let labels = Labels {
@@ -86,7 +93,7 @@ impl RequestMetrics {
             outcome,
         };
         let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        known.entry(labels).or_default().observe(elapsed);
+        known.entry(labels).or_default().observe(elapsed, is_lookup);
     }
 }
 
@@ -96,7 +103,7 @@ impl RequestMetrics {
         known.clear();
     }
 
-    /// How many there were of each kind.
+    /// How many there were of each kind, without lookups.
     pub(crate) fn counts(&self) -> Vec<(String, &'static str, &'static str, u64)> {
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
         let counts = known.iter().map(|(labels, answered)| {
@@ -108,7 +115,7 @@ impl RequestMetrics {
                 answered.count.get(),
             )
         });
-        counts.collect()
+        counts.filter(|(.., count)| *count > 0).collect()
     }
 }
 
@@ -119,7 +126,8 @@ impl Collector for RequestMetrics {
         let kind = empty.count.metric_type();
         let mut counts = encoder.encode_descriptor("requests", "Requests answered", None, kind)?;
         for (labels, answered) in known.iter() {
-            answered.count.encode(counts.encode_family(labels)?)?;
+            let all = ConstCounter::new(answered.count.get() + answered.lookups.get());
+            all.encode(counts.encode_family(labels)?)?;
         }
         let kind = empty.seconds.metric_type();
         let help = "Request latency";
@@ -152,8 +160,13 @@ mod tests {
                 operation,
                 outcome,
                 Duration::from_micros(micros),
+                outcome != "ok",
             );
         }
+        assert_eq!(
+            requests.counts(),
+            [("eu-west-1".into(), "Encrypt", "ok", 2)]
+        );
         let mut text = String::new();
         prometheus_client::encoding::text::encode(&mut text, &registry).unwrap();
         let encrypted = r#"region="eu-west-1",operation="Encrypt",outcome="ok""#;

@@ -28,6 +28,17 @@ impl Observer for RequestObserver {
         self.events.uncounted_calls.note();
     }
 
+    fn lookup_finished(
+        &self,
+        region: &str,
+        operation: &'static str,
+        outcome: &'static str,
+        elapsed: Duration,
+    ) {
+        self.metrics
+            .lookup_finished(region, operation, outcome, elapsed);
+    }
+
     fn refused(&self, call: &RefusedCall<'_>) {
         self.events.refused(|at_ms, now| {
             let mut regions = now.regions.iter();

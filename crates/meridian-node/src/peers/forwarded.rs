@@ -9,8 +9,8 @@ use meridian_proto::v1::KeySetState;
 use prost::Message as _;
 use tonic::Status;
 
-/// The name under which a watched key set is forwarded.
-pub const WATCH_KEY_SET: &str = "WatchKeySet";
+/// The metadata of a stream that could not be opened. Its only message is the error.
+pub const REJECTED: &str = "x-meridian-rejected";
 
 /// The name under which a call of IAM or STS is forwarded.
 pub const QUERY: &str = "Query";
@@ -29,6 +29,7 @@ pub fn message(
         account: caller.account.to_string(),
         principal: caller.principal.clone(),
         request_id: caller.request_id.clone(),
+        invocation: caller.invocation.clone(),
         to_leader,
         issued: match &caller.issued {
             Some(issued) => serde_json::to_vec(issued)
@@ -56,7 +57,7 @@ pub fn caller(request: &ForwardRequest) -> Result<Caller, Status> {
         account: account.map_err(|_| Status::invalid_argument("the account is malformed"))?,
         principal: request.principal.clone(),
         request_id: request.request_id.clone(),
-        invocation: None,
+        invocation: request.invocation.clone(),
         client: match request.client.as_ref() {
             b"" => ClientInfo::default(),
             client => serde_json::from_slice(client).map_err(malformed)?,
@@ -141,6 +142,10 @@ fn decode_error(error: ForwardError) -> CallError {
             message: error.message,
             reason: error.reason.and_then(|it| serde_json::from_str(&it).ok()),
         }),
+        None if error.reset => CallError::Reset,
+        None if error.timeout => CallError::Timeout {
+            definite: error.definite,
+        },
         None => CallError::Unavailable {
             definite: error.definite,
             message: error.message.unwrap_or(error.code),
@@ -173,6 +178,8 @@ pub fn encode(answer: Result<Bytes, CallError>, applied_index: u64) -> ForwardRe
             code: String::new(),
             message: error.message().map(std::borrow::Cow::into_owned),
             definite: error.is_definite(),
+            timeout: matches!(error, CallError::Timeout { .. }),
+            reset: error == CallError::Reset,
             ..Default::default()
         }),
     };
@@ -218,7 +225,7 @@ mod tests {
                 account: "111122223333".parse().unwrap(),
                 principal: "arn:aws:iam::111122223333:root".into(),
                 request_id: "1".into(),
-                invocation: None,
+                invocation: Some("2".into()),
                 client,
                 issued: None,
             };
@@ -229,8 +236,12 @@ mod tests {
 
     #[test]
     fn an_injected_error_keeps_its_code_and_status() {
-        for code in ["SlowDown", "ThrottlingException"] {
-            let error = CallError::injected(code, 429);
+        for error in [
+            CallError::injected("SlowDown", 429),
+            CallError::injected("ThrottlingException", 429),
+            CallError::Timeout { definite: false },
+            CallError::Reset,
+        ] {
             let forwarded = encode(Err(error.clone()), 0).result;
             assert_eq!(decode(Operation::ListKeys, forwarded).err(), Some(error));
         }

@@ -4,20 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use futures::stream::{BoxStream, FuturesUnordered};
+use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
-use meridian_api::{CallError, Kms};
+use meridian_api::{CallError, KeySetStates, Kms};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, RegionName, Request, Response};
+use meridian_kms::{Caller, RegionName, Request, Response, WATCH_KEY_SET};
 use meridian_proto::node::v1::{ForwardRequest, ForwardResponse, StatusRequest};
-use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
+use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::time_limits;
 use prost::Message as _;
 use tokio::time::Instant;
 
 use crate::peers::directory::Directory;
 use crate::peers::forwarded::{
-    WATCH_KEY_SET, decode, decode_query, decode_watched, is_refused, message, query_message,
+    REJECTED, decode, decode_query, decode_watched, is_refused, message, query_message,
 };
 use crate::peers::network::never_sent;
 
@@ -39,7 +39,10 @@ impl Kms for RemoteKms {
             let message = message(&self.region, &caller, operation.name(), encoded, false);
             let answer = match operation.is_write() {
                 true => self.ask_once(message).await?,
-                false => self.ask_any(message).await?,
+                false => {
+                    self.ask_any(|address| self.read_at(address, &message))
+                        .await?
+                }
             };
             decode(operation, answer.result)
         }
@@ -64,26 +67,15 @@ impl Kms for RemoteKms {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        let (directory, region) = (self.directory.clone(), self.region.clone());
-        let opened = async move {
-            let request = WatchKeySetRequest {
-                key_id: Some(key_id),
-            }
-            .encode_to_vec();
-            let message = message(&region, &caller, WATCH_KEY_SET, request, false);
-            for address in directory.to_ask(&region) {
-                let Ok(mut client) = directory.client(&address) else {
-                    continue;
-                };
-                if let Ok(stream) = client.forward_watch(message.clone()).await {
-                    return stream.into_inner().map(decode_watched).boxed();
-                }
-            }
-            futures::stream::once(async { Err(CallError::NoLeader) }).boxed()
-        };
-        futures::stream::once(opened).flatten().boxed()
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        async move {
+            let request = request.encode_to_vec();
+            let message = message(&self.region, &caller, WATCH_KEY_SET, request, false);
+            self.ask_any(|address| self.watch_at(address, &message))
+                .await?
+        }
+        .boxed()
     }
 }
 
@@ -134,23 +126,60 @@ impl RemoteKms {
         answer.map(drop)
     }
 
+    async fn read_at(
+        &self,
+        address: String,
+        message: &ForwardRequest,
+    ) -> Result<ForwardResponse, CallError> {
+        let answer = send(&self.directory, &address, message.clone()).await?;
+        match is_refused(&answer) {
+            true => Err(CallError::NoLeader),
+            false => Ok(answer),
+        }
+    }
+
+    /// Opens a stream at one node. After the outer error, another node may do better.
+    async fn watch_at(
+        &self,
+        address: String,
+        message: &ForwardRequest,
+    ) -> Result<Result<KeySetStates, CallError>, CallError> {
+        let opened = async {
+            self.directory
+                .client(&address)?
+                .forward_watch(message.clone())
+                .await
+        };
+        let Ok(Ok(response)) = tokio::time::timeout(time_limits::FORWARDED, opened).await else {
+            return Err(CallError::NoLeader);
+        };
+        let is_rejected = response.metadata().contains_key(REJECTED);
+        let mut states = response.into_inner().map(decode_watched).boxed();
+        if !is_rejected {
+            return Ok(Ok(states));
+        }
+        let error = states.next().await.and_then(Result::err);
+        error.map(Err).ok_or(CallError::NoLeader)
+    }
+
     /// Sends a call that changes nothing, and takes the first answer. If a node takes long, the next
     /// one is asked, too.
-    async fn ask_any(&self, message: ForwardRequest) -> Result<ForwardResponse, CallError> {
+    async fn ask_any<T, F>(&self, ask: impl Fn(String) -> F) -> Result<T, CallError>
+    where
+        F: Future<Output = Result<T, CallError>>,
+    {
         let mut next = self.directory.to_ask(&self.region).into_iter();
         let mut asked = FuturesUnordered::new();
         let mut last = CallError::NoLeader;
         loop {
             let patience = match next.next() {
                 Some(address) => {
-                    let message = message.clone();
-                    asked.push(async move { send(&self.directory, &address, message).await });
+                    asked.push(ask(address));
                     ASK_NEXT
                 }
                 None => time_limits::FORWARDED,
             };
             match tokio::time::timeout(patience, asked.next()).await {
-                Ok(Some(Ok(answer))) if is_refused(&answer) => {}
                 Ok(Some(Ok(answer))) => return Ok(answer),
                 Ok(Some(Err(error))) => last = error,
                 Ok(None) => return Err(last),

@@ -27,6 +27,7 @@ use crate::monitoring::remote_events;
 use crate::peers::forwarded;
 use crate::recorder::Recorder;
 use crate::requests::log::RequestLog;
+use crate::routing::readiness::check_node;
 use crate::seeding::progress::Seeding;
 use crate::serving::kms::NodeKms;
 use crate::state::raft_node::RaftNode;
@@ -203,16 +204,20 @@ impl Node for PeerServer {
             return Err(Status::unavailable(problem.message));
         }
         let request = WatchKeySetRequest::decode(message.request).map_err(invalid)?;
-        let states = self
-            .kms
-            .watch_key_set(caller, request.key_id.unwrap_or_default());
         let encode = |state: Result<KeySetState, CallError>| {
             Ok(forwarded::encode(
                 state.map(|state| state.encode_to_vec().into()),
                 0,
             ))
         };
-        Ok(Reply::new(states.map(encode).boxed()))
+        match self.kms.watch_key_set(caller, request).await {
+            Ok(states) => Ok(Reply::new(states.map(encode).boxed())),
+            Err(error) => {
+                let mut reply = Reply::new(futures::stream::iter([encode(Err(error))]).boxed());
+                reply.metadata_mut().insert(forwarded::REJECTED, 1.into());
+                Ok(reply)
+            }
+        }
     }
 
     type WatchEventsStream = BoxStream<'static, Result<v1::WatchEventsResponse, Status>>;
@@ -283,6 +288,15 @@ impl Node for PeerServer {
             clock_offset_ms: self.node.view.applied().clock_offset_ms(),
             clock_ms: machine_now_ms(),
         }))
+    }
+
+    async fn check_ready(
+        &self,
+        _: Call<v1::CheckReadyRequest>,
+    ) -> PeerResult<v1::CheckReadyResponse> {
+        let checked = check_node(&self.node, &self.seeding).await;
+        checked.map_err(Status::unavailable)?;
+        Ok(Reply::new(v1::CheckReadyResponse {}))
     }
 
     async fn set_faults(

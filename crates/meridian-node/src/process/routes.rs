@@ -14,13 +14,13 @@ use crate::audit::audit_service::AuditService;
 use crate::http::chaos::ChaosPages;
 use crate::http::emulator_backend::EmulatorBackend;
 use crate::http::events::EventStream;
-use crate::http::ready::Readiness;
 use crate::http::requests::RequestRoutes;
 use crate::http::status::StatusPages;
-use crate::http::{clock, console, lifecycle, members, replays};
+use crate::http::{clock, console, lifecycle, members, ready, replays};
 use crate::monitoring::remote_events::RemoteEvents;
 use crate::monitoring::request_observer::RequestObserver;
 use crate::process::shared::Process;
+use crate::routing::readiness::Readiness;
 
 impl Process {
     /// Everything that one port for clients serves.
@@ -64,14 +64,14 @@ impl Process {
             regions: self.regions.clone(),
             seeding: self.seeding.clone(),
             init_scripts: self.init_scripts.clone(),
-            region: match &scope {
-                Scope::Region(name) => name.parse().ok(),
-                Scope::Cluster => None,
-            },
+        };
+        let region = match &scope {
+            Scope::Region(name) => name.parse().ok(),
+            Scope::Cluster => None,
         };
         let mut pages_for_all = pages
             .for_monitoring()
-            .merge(readiness.router())
+            .merge(ready::router(readiness.clone(), region))
             .merge(emulators.for_monitoring())
             .merge(console::routes());
         let add_fault = {
@@ -113,6 +113,7 @@ impl Process {
         ApiConfig {
             cluster,
             scope,
+            health: Arc::new(readiness),
             authentication: self.access.authentication.clone(),
             throttle: self.access.throttle.clone(),
             observer: Arc::new(RequestObserver {

@@ -33,7 +33,7 @@ use crate::secrets::cluster_secrets::ClusterSecrets;
 use crate::secrets::key_files::create_private_dir;
 use crate::seeding::progress::Seeding;
 use crate::serving::blocking_pool::BlockingPool;
-use crate::serving::wrapping_keys::WrappingKeys;
+use crate::serving::wrapping_keys::{SpareWrappingKeys, WrappingKeys};
 use crate::snapshot::Snapshot;
 use crate::state::region_states::States;
 use crate::topology::addresses::RegionAddresses;
@@ -106,6 +106,8 @@ pub struct ProcessSettings {
     pub seed: Option<Seed>,
     /// Where to keep the states of its nodes; nowhere when left out.
     pub states_dir: Option<PathBuf>,
+    /// Set if wrapping keys may be used again after a reset.
+    pub spare_wrapping_keys: Option<SpareWrappingKeys>,
     /// Where to write the history of a cluster that is all in this process.
     pub record: Option<PathBuf>,
     /// For clients that want to be encrypted.
@@ -153,7 +155,7 @@ impl Process {
         let faults = ActiveFaults::default();
         let connection_limiter = resource_limits::connection_limiter();
         resource_limits::no_core_dumps();
-        let wrapping_keys = Arc::<WrappingKeys>::default();
+        let wrapping_keys = Arc::new(WrappingKeys::new(settings.spare_wrapping_keys));
         let metrics = Metrics::new(faults.clone(), connection_limiter.clone(), &wrapping_keys);
         metrics.watch_certificates(CertificateMetrics {
             network: directory.network(),

@@ -97,6 +97,8 @@ struct Supervisor {
     /// For the first start.
     listeners: Option<Listeners>,
     stop: watch::Receiver<bool>,
+    /// Tells a stop of the process from a reset.
+    process_stops: watch::Receiver<bool>,
 }
 
 impl RunningNodes {
@@ -124,6 +126,7 @@ impl RunningNodes {
                 secrets,
                 seed: None,
                 states_dir: config.data_dir.as_ref().map(|it| it.join(STATES)),
+                spare_wrapping_keys: None,
                 record: None,
                 tls: config.tls.as_ref().map(TlsFiles::read).transpose()?,
                 others: None,
@@ -240,6 +243,7 @@ impl RunningNodes {
             memory: node.memory,
             listeners: node.listeners,
             stop: self.stop_nodes.subscribe(),
+            process_stops: self.stop.subscribe(),
         }
     }
 
@@ -331,6 +335,9 @@ impl Supervisor {
             }
             self.process.regions.set(&region, id, None);
             if matches!(ended, Ended::Stopped) {
+                if *self.process_stops.borrow() {
+                    node.kms().node().group.save_state().await;
+                }
                 return Some(node.into_ports().await);
             }
             node.stop().await;

@@ -59,7 +59,6 @@ fn causes(fault: &Fault, record: &RequestRecord) -> bool {
             let code = if keeps_code { &it.code } else { UNAVAILABLE };
             result == code && is_injected(record.message.as_deref())
         }
-        // Between processes, these errors keep their message but not their code.
         Effect::Lose(()) => has_message_of(CallError::Timeout { definite: false }),
         Effect::Reset(()) => has_message_of(CallError::Reset),
         _ => false,

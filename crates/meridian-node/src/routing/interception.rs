@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use meridian_api::{AuditContext, CallError, Kms};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, KeyRef, RegionName, Request, Response};
-use meridian_proto::v1::KeySetState;
+use meridian_proto::v1::WatchKeySetRequest;
 
 use crate::faults::injection::Injection;
 use crate::recorder::request_facts::key_of;
@@ -30,6 +29,14 @@ pub struct ArrivingCall {
     pub invocation: Option<String>,
     /// The ID in the response.
     pub request_id: String,
+}
+
+impl ArrivingCall {
+    /// Whether it comes from a gRPC client that has no invocation IDs of its own.
+    pub fn is_grpc(&self) -> bool {
+        let id = self.invocation.as_deref();
+        id.is_some_and(|it| it.starts_with(meridian_api::GRPC_INVOCATION_PREFIX))
+    }
 }
 
 /// The key that a call created, if any, or the error code that its client gets.
@@ -71,6 +78,9 @@ impl InterceptedRegion {
 
 impl Kms for InterceptedRegion {
     fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+        if caller.is_lookup() {
+            return self.region.call(caller, request);
+        }
         let view = self.region.pick().map(|kms| kms.node().view.applied());
         let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
         let arriving = ArrivingCall {
@@ -131,8 +141,8 @@ impl Kms for InterceptedRegion {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        self.region.watch_key_set(caller, key_id)
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        self.region.watch_key_set(caller, request)
     }
 }

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use meridian_api::{AuditContext, CallError, Kms};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, RegionName, Request, Response};
-use meridian_proto::v1::KeySetState;
+use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 use tokio::sync::watch;
 
@@ -173,12 +172,13 @@ impl Kms for LocalRegion {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        match self.pick() {
-            None => Box::pin(futures::stream::once(async { Err(CallError::NoLeader) })),
-            Some(kms) => kms.watch_key_set(caller, key_id),
-        }
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        Box::pin(async move {
+            self.ready().await;
+            let kms = self.pick().ok_or(CallError::NoLeader)?;
+            kms.watch_key_set(caller, request).await
+        })
     }
 }
 

@@ -2,12 +2,11 @@
 
 use std::sync::{Arc, OnceLock, Weak};
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use futures::{FutureExt as _, StreamExt as _};
-use meridian_api::{CallError, Kms};
+use meridian_api::{CallError, KeySetStates, Kms};
 use meridian_kms::{Caller, RegionName, Request, Response};
-use meridian_proto::v1::KeySetState;
+use meridian_proto::v1::WatchKeySetRequest;
 
 use crate::topology::aws_regions::is_aws_region;
 
@@ -70,15 +69,8 @@ impl Kms for NewRegion {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        let region = self.clone();
-        let watched = async move {
-            match region.start().await {
-                Ok(region) => region.watch_key_set(caller, key_id),
-                Err(error) => futures::stream::once(async { Err(error) }).boxed(),
-            }
-        };
-        futures::stream::once(watched).flatten().boxed()
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        async move { self.start().await?.watch_key_set(caller, request).await }.boxed()
     }
 }

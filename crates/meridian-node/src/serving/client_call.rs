@@ -35,7 +35,7 @@ pub struct ClientCall<'a> {
     /// Set by an operator, whom policies do not stop and for whom rotations take no time.
     operator: Option<MakeChosen<'a>>,
     /// Taken once for a call.
-    wrapping_key: OnceCell<WrappingKey>,
+    wrapping_key: OnceCell<Arc<WrappingKey>>,
     /// Where a replica may go, if the call makes one.
     regions: Vec<RegionName>,
     lookup: LeaderLookup<'a>,
@@ -138,16 +138,14 @@ impl<'a> ClientCall<'a> {
     }
 
     /// A key that was made ahead, or else one that is made now.
-    async fn take_wrapping_key(&self, spec: WrappingKeySpec) -> Result<WrappingKey, Aborted> {
-        let services = self.services;
-        match services.wrapping_keys.take(spec) {
+    async fn take_wrapping_key(&self, spec: WrappingKeySpec) -> Result<Arc<WrappingKey>, Aborted> {
+        let (keys, pool) = (
+            self.services.wrapping_keys.clone(),
+            &self.services.blocking_pool,
+        );
+        match keys.take(spec) {
             Some(key) => Ok(key),
-            None => {
-                services
-                    .blocking_pool
-                    .run(move || WrappingKey::generate(spec))
-                    .await
-            }
+            None => pool.run(move || keys.generate(spec)).await,
         }
     }
 
@@ -186,7 +184,7 @@ impl<'a> ClientCall<'a> {
             now: services.node.now(region),
             regions: &self.regions,
             wrapping: Wrapping {
-                key: self.wrapping_key.get(),
+                key: self.wrapping_key.get().map(Arc::as_ref),
                 unwrap: &ImportToken::unwrap,
             },
             attestation_root: services.attestation_root.as_ref(),

@@ -4,27 +4,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use futures::{FutureExt, StreamExt};
-use meridian_api::{AuditContext, CallError, Kms, machine_now_ms};
-use meridian_chaos::{CallEffects, IncomingCall, Staleness, call_key_names};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
+use meridian_chaos::{CallEffects, Staleness};
 use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
-    Caller, KeyRef, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Request, Response,
+    Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Request, Response,
     is_of_unknown_region,
 };
-use meridian_proto::v1::{DescribeKeyRequest, KeySetState};
+use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::{
     Attempt, Views as _, may_answer_at_once, pass_on, refusal_by_fault, serve, serve_at_leader,
 };
 
 use crate::faults::injection::Injection;
 use crate::serving::client_call::ClientCall;
-use crate::serving::iam;
 use crate::serving::pinned_views::staleness_of;
 use crate::serving::services::Services;
+use crate::serving::{iam, key_watch};
 use crate::state::raft_node::RaftNode;
 
 /// The KMS API as one node of a region serves it.
@@ -101,35 +100,6 @@ impl NodeKms {
             Ok(Plan::Commit(_) | Plan::Ask(_)) | Err(_) => None,
         }
     }
-
-    /// The error for every request, if this node was removed from its region or has the wrong key.
-    fn refusal(&self) -> Option<CallError> {
-        let problem = self.node().directory.own_problem.get()?;
-        Some(CallError::Unavailable {
-            definite: true,
-            message: problem.message,
-        })
-    }
-
-    /// The key that a caller may watch: one that it may describe.
-    async fn watched(&self, caller: &Caller, key_id: String) -> Result<KeyRef, CallError> {
-        if let Some(refusal) = self.refusal() {
-            return Err(refusal);
-        }
-        let request = Request::DescribeKey(DescribeKeyRequest {
-            key_id: Some(key_id),
-            ..Default::default()
-        });
-        let call = ClientCall::new(&self.services, caller, &request, Staleness::default());
-        let Response::DescribeKey(described) = serve(&call).await? else {
-            return Err(CallError::Internal(
-                "DescribeKey got the response of another operation".into(),
-            ));
-        };
-        let arn = described.key_metadata.and_then(|it| it.arn);
-        let key = arn.and_then(|arn| self.services.node.view.newest().meant(caller, &arn));
-        key.ok_or_else(|| CallError::Internal("a described key has an ARN".into()))
-    }
 }
 
 impl NodeKms {
@@ -149,7 +119,8 @@ impl NodeKms {
         request: Request,
         injection: Injection,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        let effects = injection.add_to(self.call_effects(&caller, &request));
+        let operation = request.operation().name();
+        let effects = injection.add_to(self.services.call_effects(operation, &caller, &request));
         let Some(recorder) = &self.services.recorder else {
             return self.receive(caller, request, effects, injection);
         };
@@ -194,35 +165,12 @@ impl NodeKms {
         .boxed()
     }
 
-    /// What faults do to a call. `None` if there are none.
-    fn call_effects(&self, caller: &Caller, request: &Request) -> Option<CallEffects> {
-        let faults = &self.services.node.faults;
-        if faults.is_calm() {
-            return None;
-        }
-        let account = caller.account.to_string();
-        let by_key = faults
-            .follow()
-            .borrow()
-            .filters_calls_by_key(machine_now_ms());
-        let key_names = match by_key {
-            true => call_key_names(&self.services.node.view.applied(), caller, request),
-            false => Vec::new(),
-        };
-        Some(faults.call_effects(&IncomingCall {
-            region: self.services.node.region.as_str(),
-            operation: request.operation().name(),
-            key_names: &key_names,
-            account: &account,
-        }))
-    }
-
     fn serve(
         &self,
         caller: Caller,
         request: Request,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        if let Some(refusal) = self.refusal() {
+        if let Some(refusal) = self.services.refusal() {
             return futures::future::ready(Err(refusal)).boxed();
         }
         let services = &self.services;
@@ -302,35 +250,8 @@ impl Kms for NodeKms {
     fn watch_key_set(
         &self,
         caller: Caller,
-        key_id: String,
-    ) -> BoxStream<'static, Result<KeySetState, CallError>> {
-        let kms = self.clone();
-        let first = async move {
-            match kms.watched(&caller, key_id).await {
-                Err(error) => futures::stream::once(async { Err(error) }).boxed(),
-                Ok(key) => {
-                    let views =
-                        tokio_stream::wrappers::WatchStream::new(kms.services.node.view.follow());
-                    let states = views.map(move |region| region.key_set_state(&key));
-                    distinct(states).map(Ok).boxed()
-                }
-            }
-        };
-        futures::stream::once(first).flatten().boxed()
+        request: WatchKeySetRequest,
+    ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
+        key_watch::open(self.services.clone(), caller, request).boxed()
     }
-}
-
-/// Leaves out what is the same as before.
-fn distinct(
-    states: impl futures::Stream<Item = KeySetState> + Send + 'static,
-) -> impl futures::Stream<Item = KeySetState> + Send + 'static {
-    states
-        .scan(None, |last: &mut Option<KeySetState>, state| {
-            let changed = last.as_ref() != Some(&state);
-            if changed {
-                *last = Some(state.clone());
-            }
-            futures::future::ready(Some(changed.then_some(state)))
-        })
-        .filter_map(futures::future::ready)
 }

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use meridian_api::{CallError, machine_now_ms};
+use meridian_chaos::{CallEffects, IncomingCall, call_key_names};
 use meridian_crypto::{AttestationRoot, Vault};
-use meridian_kms::{Caller, Change, CommitResult};
+use meridian_kms::{Caller, Change, CommitResult, Request};
 use meridian_serving::NotCommitted;
 
 use crate::background::key_uses::KeyUses;
@@ -13,6 +15,7 @@ use crate::peers::links::Links;
 use crate::recorder::Recorder;
 use crate::serving::authorization::Authorization;
 use crate::serving::blocking_pool::BlockingPool;
+use crate::serving::leader_check::LeaderCheck;
 use crate::serving::wrapping_keys::WrappingKeys;
 use crate::serving::xks_proxies::XksProxies;
 use crate::state::raft_node::RaftNode;
@@ -31,12 +34,50 @@ pub struct Services {
     /// The root certificate to trust in attestation documents.
     pub attestation_root: Option<AttestationRoot>,
     pub wrapping_keys: Arc<WrappingKeys>,
+    pub leader_check: LeaderCheck,
     pub recorder: Option<Arc<Recorder>>,
     /// Counts the writes that returned before every other region had them.
     pub answered_early: Arc<AtomicU64>,
 }
 
 impl Services {
+    /// The error for every request, if this node was removed from its region or has the wrong key.
+    pub(super) fn refusal(&self) -> Option<CallError> {
+        let problem = self.node.directory.own_problem.get()?;
+        Some(CallError::Unavailable {
+            definite: true,
+            message: problem.message,
+        })
+    }
+
+    /// What faults do to a call. `None` if there are none.
+    pub(super) fn call_effects(
+        &self,
+        operation: &str,
+        caller: &Caller,
+        request: &Request,
+    ) -> Option<CallEffects> {
+        let faults = &self.node.faults;
+        if faults.is_calm() {
+            return None;
+        }
+        let account = caller.account.to_string();
+        let by_key = faults
+            .follow()
+            .borrow()
+            .filters_calls_by_key(machine_now_ms());
+        let key_names = match by_key {
+            true => call_key_names(&self.node.view.applied(), caller, request),
+            false => Vec::new(),
+        };
+        Some(faults.call_effects(&IncomingCall {
+            region: self.node.region.as_str(),
+            operation,
+            key_names: &key_names,
+            account: &account,
+        }))
+    }
+
     /// Proposes a client's change, and records which request the entry belongs to.
     pub(super) async fn propose_for(
         &self,

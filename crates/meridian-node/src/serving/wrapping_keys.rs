@@ -2,9 +2,12 @@
 //! up to seconds, and the call shall answer in milliseconds: one background thread keeps some
 //! ready, as many of each size as were asked for lately, and none before anybody has made a key
 //! for imports. When callers take them faster, each waits for a key of its own.
+//!
+//! An ephemeral cluster uses its keys again after a reset, and leaves them to the next cluster of a
+//! hunt. Between resets, each import has its own.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use meridian_crypto::{WrappingKey, WrappingKeySpec};
 use prometheus_client::metrics::counter::Counter;
@@ -18,10 +21,34 @@ const SPECS: [WrappingKeySpec; 3] = [
 /// The most keys of one size that are kept ready.
 const MOST: usize = 8;
 
+/// The most keys of one size that are kept to be used again.
+const SPARE_MAX: usize = 256;
+
+type KeysBySize = [VecDeque<Arc<WrappingKey>>; SPECS.len()];
+
+/// Wrapping keys that no cluster uses any more. Clones share them.
+#[derive(Clone, Default)]
+pub struct SpareWrappingKeys(Arc<Mutex<KeysBySize>>);
+
+impl SpareWrappingKeys {
+    fn add(&self, keys: &mut KeysBySize) {
+        for (spare, keys) in self.lock().iter_mut().zip(keys) {
+            spare.append(keys);
+            spare.truncate(SPARE_MAX);
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, KeysBySize> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 /// A pool shared by the nodes of a process.
 #[derive(Default)]
 pub struct WrappingKeys {
     state: Mutex<State>,
+    /// `None` if no key is ever used twice.
+    spare: Option<SpareWrappingKeys>,
     /// Tells the generating thread that a key was taken, or that more are wanted.
     changed: Condvar,
     /// How often a caller had to wait, because none was ready.
@@ -30,28 +57,34 @@ pub struct WrappingKeys {
 
 #[derive(Default)]
 struct State {
-    ready: [VecDeque<WrappingKey>; SPECS.len()],
+    ready: KeysBySize,
+    /// Given out since the last reset.
+    used: KeysBySize,
     /// How many of each size to keep ready.
     wanted: [usize; SPECS.len()],
     stopped: bool,
 }
 
 impl WrappingKeys {
-    /// Makes the keys that are wanted until the pool is dropped.
+    pub fn new(spare: Option<SpareWrappingKeys>) -> WrappingKeys {
+        WrappingKeys {
+            spare,
+            ..WrappingKeys::default()
+        }
+    }
+
+    /// Makes the keys that are wanted until the pool stops.
     pub fn fill(self: &Arc<WrappingKeys>) -> std::io::Result<()> {
-        let weak = Arc::downgrade(self);
+        let keys = self.clone();
         std::thread::Builder::new()
             .name("wrapping-keys".into())
             .spawn(move || {
-                loop {
-                    // The pool may go while a key is being generated.
-                    let Some(spec) = weak.upgrade().and_then(|keys| keys.next_wanted()) else {
-                        return;
-                    };
-                    let key = WrappingKey::generate(SPECS[spec]);
-                    let Some(keys) = weak.upgrade() else { return };
-                    keys.lock().ready[spec].push_back(key);
+                while let Some(size) = keys.next_wanted() {
+                    let key = Arc::new(WrappingKey::generate(SPECS[size]));
+                    keys.lock().ready[size].push_back(key);
                 }
+                // One may have been finished after the stop.
+                keys.reset();
             })?;
         Ok(())
     }
@@ -64,22 +97,50 @@ impl WrappingKeys {
     }
 
     /// A key of this size that nobody else gets; `None` if calls come faster than keys.
-    pub fn take(&self, spec: WrappingKeySpec) -> Option<WrappingKey> {
-        let at = SPECS.iter().position(|it| *it == spec)?;
+    pub fn take(&self, spec: WrappingKeySpec) -> Option<Arc<WrappingKey>> {
+        let at = index_of(spec);
         let mut state = self.lock();
-        let key = state.ready[at].pop_front();
-        if key.is_none() {
-            self.waited_for.inc();
-            state.wanted[at] = MOST.min(state.wanted[at] + 1);
+        let spare = self.spare.as_ref().and_then(|it| it.lock()[at].pop_front());
+        let key = spare.or_else(|| state.ready[at].pop_front());
+        match &key {
+            Some(key) => self.mark_used(&mut state, key),
+            None => {
+                self.waited_for.inc();
+                state.wanted[at] = MOST.min(state.wanted[at] + 1);
+            }
         }
         self.changed.notify_one();
         key
+    }
+
+    /// Generates a key for a caller that could not take one. Blocks.
+    pub fn generate(&self, spec: WrappingKeySpec) -> Arc<WrappingKey> {
+        let key = Arc::new(WrappingKey::generate(spec));
+        self.mark_used(&mut self.lock(), &key);
+        key
+    }
+
+    fn mark_used(&self, state: &mut State, key: &Arc<WrappingKey>) {
+        let used = &mut state.used[index_of(key.spec())];
+        if self.spare.is_some() && used.len() < SPARE_MAX {
+            used.push_back(key.clone());
+        }
+    }
+
+    /// The cluster has lost all its imports, so their keys may be used again.
+    pub fn reset(&self) {
+        let Some(spare) = &self.spare else { return };
+        let mut state = self.lock();
+        spare.add(&mut state.used);
+        spare.add(&mut state.ready);
+        state.wanted = Default::default();
     }
 
     /// Ends the generating thread.
     pub fn stop(&self) {
         self.lock().stopped = true;
         self.changed.notify_all();
+        self.reset();
     }
 
     /// Waits until the pool wants a key; one of the size it has fewest of.
@@ -89,8 +150,10 @@ impl WrappingKeys {
             if state.stopped {
                 return None;
             }
-            let missing = (0..SPECS.len()).filter(|at| state.ready[*at].len() < state.wanted[*at]);
-            if let Some(spec) = missing.min_by_key(|at| state.ready[*at].len()) {
+            let spare = |at: usize| self.spare.as_ref().map_or(0, |it| it.lock()[at].len());
+            let available = |at: &usize| state.ready[*at].len() + spare(*at);
+            let missing = (0..SPECS.len()).filter(|at| available(at) < state.wanted[*at]);
+            if let Some(spec) = missing.min_by_key(available) {
                 return Some(spec);
             }
             state = self
@@ -100,9 +163,14 @@ impl WrappingKeys {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn index_of(spec: WrappingKeySpec) -> usize {
+    let index = SPECS.iter().position(|it| *it == spec);
+    index.expect("all sizes are listed")
 }
 
 #[cfg(test)]
@@ -125,6 +193,19 @@ mod tests {
             );
             std::thread::sleep(Duration::from_millis(5));
         }
+    }
+
+    #[test]
+    fn a_key_is_used_again_only_after_its_cluster_was_reset_or_stopped() {
+        let (spec, spare) = (WrappingKeySpec::Rsa2048, SpareWrappingKeys::default());
+        let [first, second] = [(); 2].map(|()| WrappingKeys::new(Some(spare.clone())));
+        let key = first.generate(spec);
+        assert!(first.take(spec).is_none() && second.take(spec).is_none());
+        first.reset();
+        assert!(Arc::ptr_eq(&first.take(spec).unwrap(), &key));
+        assert!(first.take(spec).is_none() && second.take(spec).is_none());
+        first.stop();
+        assert!(Arc::ptr_eq(&second.take(spec).unwrap(), &key));
     }
 
     #[test]

@@ -96,6 +96,9 @@ impl RunningCluster {
             secrets,
             seed,
             states_dir: options.data_dir.as_ref().map(|it| it.join(STATES)),
+            spare_wrapping_keys: data_dir
+                .is_none()
+                .then(|| options.spare_wrapping_keys.clone()),
             record: options.record.clone(),
             tls: options.tls.clone(),
             others: options.others.clone(),

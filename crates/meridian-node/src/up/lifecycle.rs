@@ -173,6 +173,7 @@ impl Lifecycle {
             recorder.write_faults(faults);
         }
         process.generation.advance(&process.directory);
+        process.wrapping_keys.reset();
         faults.reset_counts();
         process.metrics.reset_requests();
         if let Some(throttle) = &process.access.throttle {

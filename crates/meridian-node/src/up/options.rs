@@ -24,6 +24,7 @@ use crate::disk::ownership::{refuse_left_out, regions_in};
 use crate::http::replays::Replays;
 use crate::secrets::cluster_secrets::secrets_dir;
 use crate::secrets::key_files::{cluster_secret_file, root_key_file};
+use crate::serving::wrapping_keys::SpareWrappingKeys;
 use crate::snapshot::Snapshot;
 use crate::topology::limits::{check_node_count, check_region_count};
 use crate::topology::node_name::node_name;
@@ -75,6 +76,8 @@ pub struct UpOptions {
     pub init_scripts: Arc<InitScripts>,
     /// Real troubles that the console can play.
     pub replays: Option<Arc<dyn Replays>>,
+    /// The wrapping keys of earlier clusters. Only a cluster without a data directory uses them.
+    pub spare_wrapping_keys: SpareWrappingKeys,
 }
 
 impl UpOptions {
@@ -101,6 +104,7 @@ impl UpOptions {
             default_account: AccountId::default(),
             init_scripts: Arc::default(),
             replays: None,
+            spare_wrapping_keys: SpareWrappingKeys::default(),
         }
     }
 

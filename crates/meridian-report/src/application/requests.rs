@@ -1,12 +1,12 @@
 //! The requests of an application: calls, with those that only repeat them. A run can have millions,
 //! so a request takes 40 bytes, and what many have in common is stored once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::{HistoryEvent, Invoked};
-use meridian_kms::{KeyRef, Operation};
+use meridian_kms::{Caller, KeyRef, Operation};
 use sha2::{Digest as _, Sha256};
 
 use crate::application::interner::{Id, Interner};
@@ -21,6 +21,8 @@ pub(super) struct Requests {
     invocations: BTreeMap<NonZeroU64, usize>,
     /// For each running call, the index of its request, and of the retry if it is one.
     running: BTreeMap<u64, (usize, Option<usize>)>,
+    /// The indexes of the lookups of Meridian's own clients.
+    lookups: BTreeSet<usize>,
     targets: Interner<Target>,
     subjects: Interner<Subject>,
     codes: Interner<String>,
@@ -93,7 +95,7 @@ impl<'a> Request<'a> {
 }
 
 impl Requests {
-    /// Adds a call. Returns whether it is a new request rather than a retry.
+    /// Adds a call. Returns whether it is a new request rather than a retry or a lookup.
     pub(super) fn begin(&mut self, call: &Invoked, epoch: usize) -> bool {
         let attempt = Attempt {
             began_ms: call.at_ms,
@@ -103,6 +105,10 @@ impl Requests {
         let new = self.stored.len();
         let index = match call.invocation.as_deref() {
             None | Some(BYSTANDER) => new,
+            Some(Caller::LOOKUP) => {
+                self.lookups.insert(new);
+                new
+            }
             Some(id) => *self.invocations.entry(hash(id)).or_insert(new),
         };
         if index != new {
@@ -119,7 +125,7 @@ impl Requests {
             target: self.targets.id(&Target { region, operation }),
             subject: self.subjects.id(&Subject { epoch, key }),
         });
-        true
+        !self.lookups.contains(&index)
     }
 
     /// Takes an event that ends a call.
@@ -147,8 +153,13 @@ impl Requests {
         self.invocations.clear();
     }
 
+    /// Leaves out lookups. The successful ones count only for a command that does nothing else, such as
+    /// `meridian key show`.
     pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = Request<'_>> {
-        let stored = self.stored.iter().enumerate();
+        let has_only_lookups = self.lookups.len() == self.stored.len();
+        let stored = self.stored.iter().enumerate().filter(move |(index, it)| {
+            !self.lookups.contains(index) || has_only_lookups && it.first.end == End::Answered
+        });
         stored.map(|(index, it)| Request {
             target: *self.targets.get(it.target),
             subject: self.subjects.get(it.subject),

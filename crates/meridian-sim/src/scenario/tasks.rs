@@ -114,7 +114,17 @@ impl World {
     /// The scenario was checked before it began.
     fn goes_wrong(&mut self, fault: v1::Fault) -> Ending {
         let fault = self.stage.bindings.fault(fault);
-        match Fault::from_proto(fault, String::new(), self.now_ms) {
+        let fault = Fault::from_proto(fault, String::new(), self.now_ms).and_then(|mut fault| {
+            let region = fault.leader_region();
+            let group = self
+                .groups
+                .iter()
+                .find(|it| Some(it.name.as_str()) == region);
+            let leader = group.and_then(|it| it.leader);
+            fault.resolve_leader(leader.map(|index| index as u64 + 1))?;
+            Ok(fault)
+        });
+        match fault {
             Ok(fault) => {
                 self.fault_comes(fault);
                 Ending::Done

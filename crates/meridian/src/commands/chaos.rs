@@ -127,6 +127,14 @@ async fn add(cluster: &Cluster, console: Console, mut fault: Fault) -> anyhow::R
         fault: Some(fault.clone()),
     };
     fault.id = cluster.add_fault(request).await?.id;
+    let parsed = meridian_chaos::Fault::from_proto(fault.clone(), String::new(), 0);
+    if parsed.is_ok_and(|it| it.leader_region().is_some())
+        && let Ok(active) = cluster.list_faults(ListFaultsRequest {}).await
+        && let Some(resolved) = active.faults.into_iter().find(|it| it.id == fault.id)
+    {
+        // Show which node that was.
+        fault.at = resolved.at;
+    }
     if let Some(Effect::ExpireMaterial(())) = fault.effect {
         console.say(format!("{}, until it is imported again", words(&fault)));
         console.document(&document(&fault));

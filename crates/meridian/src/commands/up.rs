@@ -279,6 +279,7 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         allow_reset: args.allow_reset,
         profile: args.profile.as_deref().and_then(Profile::from_name),
         throttle: args.throttle,
+        spare_wrapping_keys: Default::default(),
         audit: AuditFiles {
             records: args.audit,
             events: args.events,

@@ -5,11 +5,10 @@
 //!   verified, it must name the same region.
 //! * `x-meridian-account`: twelve digits, by default the default account. The caller is its root.
 
-use http::HeaderMap;
 use http::header::AUTHORIZATION;
+use http::request::Parts;
+use http::{HeaderMap, HeaderName};
 use meridian_kms::{AccountId, Caller, ErrorCode, KmsError, RegionName};
-use tonic::Extensions;
-use tonic::metadata::MetadataMap;
 
 use super::signature::Signed;
 use crate::auth::authenticator::{Authenticated, Authenticator};
@@ -17,8 +16,8 @@ use crate::auth::sigv4::{self, Credential};
 use crate::backend::regions::Regions;
 use crate::request::client::client_info;
 
-const REGION: &str = "x-meridian-region";
-const ACCOUNT: &str = "x-meridian-account";
+pub(super) const REGION: &str = "x-meridian-region";
+const ACCOUNT: HeaderName = HeaderName::from_static("x-meridian-account");
 
 /// Sets `observed_region` as soon as the region is known, so that later errors are counted there.
 ///
@@ -26,19 +25,17 @@ const ACCOUNT: &str = "x-meridian-account";
 /// ValidationException, which says what to send.
 pub(super) fn authenticate(
     authenticator: &Authenticator,
-    (metadata, extensions): (&MetadataMap, &Extensions),
+    head: &Parts,
     request_id: &str,
     observed_region: &mut Option<RegionName>,
 ) -> Result<Authenticated, KmsError> {
+    let (metadata, extensions) = (&head.headers, &head.extensions);
     let regions = &authenticator.regions;
     let signed = extensions.get::<Signed>();
     let claimed = match signed {
         Some(_) => None,
         // An open cluster ignores a malformed header.
-        None => {
-            let headers: &HeaderMap = metadata.as_ref();
-            Credential::parse(headers.get(AUTHORIZATION)).ok()
-        }
+        None => Credential::parse(metadata.get(AUTHORIZATION)).ok(),
     };
     let named = metadata.get(REGION).map(|value| value.to_str().ok());
     let (region, kms) = match (signed, named) {
@@ -50,7 +47,7 @@ pub(super) fn authenticate(
         },
         (_, Some(name)) => name.and_then(|name| regions.get(name)),
     }
-    .ok_or_else(|| unknown_region(regions))?;
+    .ok_or_else(|| KmsError::validation(unknown_region_message(regions)))?;
     *observed_region = Some(region.clone());
     let default_account = authenticator.default_account;
     let mut caller = match signed {
@@ -71,9 +68,9 @@ pub(super) fn authenticate(
         // Only if a request has bypassed the verification.
         None => return Err(KmsError::bare(ErrorCode::AccessDeniedException)),
     };
-    caller.invocation = authenticator.invocation_id(metadata.as_ref());
+    caller.invocation = authenticator.invocation_id(metadata);
     if signed.is_none() {
-        caller.client = client_info(metadata.as_ref(), extensions);
+        caller.client = client_info(metadata, extensions);
     }
     Ok(Authenticated {
         region,
@@ -82,7 +79,7 @@ pub(super) fn authenticate(
     })
 }
 
-fn account(metadata: &MetadataMap) -> Result<Option<AccountId>, KmsError> {
+fn account(metadata: &HeaderMap) -> Result<Option<AccountId>, KmsError> {
     let Some(value) = metadata.get(ACCOUNT) else {
         return Ok(None);
     };
@@ -92,9 +89,7 @@ fn account(metadata: &MetadataMap) -> Result<Option<AccountId>, KmsError> {
     })
 }
 
-fn unknown_region(regions: &Regions) -> KmsError {
+pub(super) fn unknown_region_message(regions: &Regions) -> String {
     let names = regions.names().join(", ");
-    KmsError::validation(format!(
-        "The metadata entry {REGION} must name a region that is served here: {names}."
-    ))
+    format!("The metadata entry {REGION} must name a region that is served here: {names}.")
 }

@@ -6,48 +6,42 @@ use axum::body::Body;
 use axum::response::Response;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use http::Request;
-use meridian_kms::{Operation, Reason, ReasonKind};
-use meridian_proto::v1::key_sets_server::KeySetsServer;
+use http::request::Parts;
+use meridian_kms::{Operation, Reason, ReasonKind, WATCH_KEY_SET};
 use tonic::Status;
-use tower::Service as _;
 
-use super::key_sets::{KeySetsService, WATCH_KEY_SET};
-use super::{key_management, signature};
-use crate::auth::authenticator::Authenticator;
+use super::retries::RetryTracker;
+use super::{framing, key_management, key_sets, signature};
 use crate::error::call_error::{CallError, grpc_status};
 use crate::error::protocol_error::ProtocolError;
 use crate::observe::observation::Observation;
 use crate::observe::observer::Observer;
 use crate::protocol::context::ApiContext;
-use crate::request::body::BODY_BYTES_MAX;
 use crate::request::protocol::{KEY_MANAGEMENT, KEY_SETS, is_key_service};
 use crate::request::request_id::{REQUEST_ID, RequestId};
 
 pub(crate) struct GrpcServices {
-    key_sets: KeySetsServer<KeySetsService>,
+    /// For streams, which outlive their requests.
+    observer: Arc<dyn Observer>,
+    retries: RetryTracker,
 }
 
 impl GrpcServices {
-    pub(crate) fn new(authenticator: Arc<Authenticator>, observer: Arc<dyn Observer>) -> Self {
-        let key_sets = KeySetsServer::new(KeySetsService {
-            authenticator,
-            observer,
-        });
-        GrpcServices {
-            key_sets: key_sets.max_decoding_message_size(BODY_BYTES_MAX),
-        }
+    pub(crate) fn new(observer: Arc<dyn Observer>) -> Self {
+        let retries = RetryTracker::default();
+        GrpcServices { observer, retries }
     }
 
     /// Answers KeyManagement and KeySets, and rejects any other service as unimplemented.
     pub(crate) fn answer<'a>(
         &'a self,
         context: &'a ApiContext,
-        request: Request<Body>,
+        head: &'a mut Parts,
+        body: Body,
         observation: &'a mut Observation<'_>,
     ) -> BoxFuture<'a, Response> {
         async move {
-            let response = self.dispatch(context, request, observation).await;
+            let response = self.dispatch(context, head, body, observation).await;
             with_request_id(response, observation.request_id)
         }
         .boxed()
@@ -56,10 +50,11 @@ impl GrpcServices {
     async fn dispatch(
         &self,
         context: &ApiContext,
-        mut request: Request<Body>,
+        head: &mut Parts,
+        mut body: Body,
         observation: &mut Observation<'_>,
     ) -> Response {
-        let path = request.uri().path();
+        let path = head.uri.path();
         let operation = path
             .strip_prefix(KEY_MANAGEMENT)
             .and_then(Operation::from_name);
@@ -70,29 +65,38 @@ impl GrpcServices {
             observation.operation = WATCH_KEY_SET;
         }
         let authenticator = &*context.authenticator;
-        if is_key_service(path) && authenticator.must_verify(request.headers()) {
-            request = match signature::verify(authenticator, request).boxed().await {
-                Ok(request) => request,
+        if is_key_service(path) && authenticator.must_verify(&head.headers) {
+            body = match signature::verify(authenticator, head, body).boxed().await {
+                Ok(body) => body,
                 Err(error) => {
                     observation.set_protocol_error(&error);
                     return Status::from(error).into_http();
                 }
             };
         }
+        if is_watch {
+            observation.skip_audit();
+        } else if operation.is_none() {
+            let text = format!("There is no gRPC method {}.", head.uri.path());
+            let reason = Reason::new(ReasonKind::InvalidRequest, text);
+            observation.set_error(ProtocolError::UnknownOperation.code(), None, Some(&reason));
+            return Status::unimplemented("").into_http();
+        }
+        let message = match framing::read_message(&head.headers, body).await {
+            Ok(message) => message,
+            Err(status) => return framing::reject(status, observation),
+        };
         match operation {
             Some(operation) => {
-                key_management::answer(context, operation, request, observation).await
-            }
-            None if is_watch => {
-                observation.discard();
-                let Ok(response) = self.key_sets.clone().call(request).await;
-                response.map(Body::new)
+                let request = (head, message);
+                key_management::answer(context, &self.retries, operation, request, observation)
+                    .await
             }
             None => {
-                let text = format!("There is no gRPC method {}.", request.uri().path());
-                let reason = Reason::new(ReasonKind::InvalidRequest, text);
-                observation.set_error(ProtocolError::UnknownOperation.code(), None, Some(&reason));
-                Status::unimplemented("").into_http()
+                let observer = self.observer.clone();
+                let response =
+                    key_sets::answer(authenticator, observer, (head, message), observation);
+                response.boxed().await
             }
         }
     }
@@ -107,6 +111,7 @@ fn with_request_id(mut response: Response, request_id: RequestId) -> Response {
     // It is not secret, but it never repeats, and would only evict other headers from the
     // connection's compression table.
     value.set_sensitive(true);
-    response.headers_mut().insert(REQUEST_ID, value);
+    let name = const { http::HeaderName::from_static(REQUEST_ID) };
+    response.headers_mut().insert(name, value);
     response
 }

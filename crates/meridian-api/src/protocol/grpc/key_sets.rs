@@ -1,89 +1,87 @@
 //! KeySets: streams the state of a key set as one region sees it.
 
 use std::sync::Arc;
-use std::time::Instant;
 
-use futures::StreamExt;
-use futures::stream::BoxStream;
-use meridian_kms::RegionName;
+use axum::body::Body;
+use axum::response::Response;
+use bytes::Bytes;
+use futures::future::{pending, ready};
+use futures::{FutureExt as _, StreamExt as _};
+use http::HeaderMap;
+use http::request::Parts;
+use meridian_kms::Request;
 use meridian_proto::AwsJson;
-use meridian_proto::v1::key_sets_server::KeySets;
-use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
+use meridian_proto::v1::{DescribeKeyRequest, KeySetState, WatchKeySetRequest};
+use prost::Message as _;
 use tonic::Status;
+use tonic::codec::EncodeBody;
+use tonic_prost::ProstEncoder;
 
 use super::caller::authenticate;
+use super::failure::{closes_connection, fail};
+use super::framing::{reject, response};
 use crate::auth::authenticator::{Authenticated, Authenticator};
+use crate::backend::kms::KeySetStates;
 use crate::error::call_error::{CallError, grpc_status};
 use crate::limits::validator::reject_violations;
+use crate::observe::observation::Observation;
 use crate::observe::observer::Observer;
-use crate::request::request_id;
+use crate::request::connection_closer::ConnectionCloser;
 
-pub(super) const WATCH_KEY_SET: &str = "WatchKeySet";
-
-pub(super) struct KeySetsService {
-    pub(super) authenticator: Arc<Authenticator>,
-    pub(super) observer: Arc<dyn Observer>,
-}
-
-type States = BoxStream<'static, Result<KeySetState, Status>>;
-
-/// Counts a stream in the metrics when it ends, with the time for which the client has watched.
-struct WatchMetric {
+pub(super) async fn answer(
+    authenticator: &Authenticator,
     observer: Arc<dyn Observer>,
-    started: Instant,
-    region: Option<RegionName>,
-    outcome: &'static str,
+    (head, message): (&Parts, Bytes),
+    observation: &mut Observation<'_>,
+) -> Response {
+    let request = match WatchKeySetRequest::decode(message) {
+        Ok(request) => request,
+        Err(error) => return reject(Status::internal(error.to_string()), observation),
+    };
+    let states = match open(authenticator, head, request, observation).await {
+        Ok(states) => states,
+        Err(error) => return fail(&error, &head.headers, observation),
+    };
+    let mut stream = observation.open_stream(observer);
+    let closer = head.extensions.get::<ConnectionCloser>().cloned();
+    let closer = closer.filter(|_| closes_connection(&head.headers));
+    let states = states.then(move |state| {
+        if let Err(error) = &state {
+            stream.fail(error);
+            if let (CallError::Reset, Some(closer)) = (error, &closer) {
+                closer.close();
+                return pending().left_future();
+            }
+        }
+        ready(state.map_err(|error| grpc_status(&error))).right_future()
+    });
+    let encoder = ProstEncoder::<KeySetState>::default();
+    let body = EncodeBody::new_server(encoder, states, None, Default::default(), None);
+    response(HeaderMap::new(), Body::new(body))
 }
 
-impl WatchMetric {
-    fn fail(&mut self, error: &CallError) -> Status {
-        self.outcome = error.code();
-        grpc_status(error)
-    }
-}
-
-impl Drop for WatchMetric {
-    fn drop(&mut self) {
-        let region = self.region.as_ref().map_or("", RegionName::as_str);
-        self.observer
-            .finished(region, WATCH_KEY_SET, self.outcome, self.started.elapsed());
-    }
-}
-
-#[tonic::async_trait]
-impl KeySets for KeySetsService {
-    type WatchKeySetStream = States;
-
-    async fn watch_key_set(
-        &self,
-        request: tonic::Request<WatchKeySetRequest>,
-    ) -> Result<tonic::Response<States>, Status> {
-        let mut metric = WatchMetric {
-            observer: self.observer.clone(),
-            started: Instant::now(),
-            region: self.authenticator.regions.port_region(),
-            outcome: "ok",
-        };
-        let states = self.watch(request, &mut metric.region);
-        let states = states.map_err(|error| metric.fail(&error))?;
-        let states = states.map(move |state| state.map_err(|error| metric.fail(&error)));
-        Ok(tonic::Response::new(states.boxed()))
-    }
-}
-
-impl KeySetsService {
-    fn watch(
-        &self,
-        request: tonic::Request<WatchKeySetRequest>,
-        region: &mut Option<RegionName>,
-    ) -> Result<BoxStream<'static, Result<KeySetState, CallError>>, CallError> {
-        let (metadata, extensions, message) = request.into_parts();
-        let (head, request_id) = ((&metadata, &extensions), request_id::fresh());
-        let Authenticated { kms, caller, .. } =
-            authenticate(&self.authenticator, head, &request_id, region)?;
-        let mut violations = Vec::new();
-        message.violations(&mut violations);
-        reject_violations(&violations)?;
-        Ok(kms.watch_key_set(caller, message.key_id.unwrap_or_default()))
-    }
+async fn open(
+    authenticator: &Authenticator,
+    head: &Parts,
+    request: WatchKeySetRequest,
+    observation: &mut Observation<'_>,
+) -> Result<KeySetStates, CallError> {
+    let Authenticated {
+        kms, mut caller, ..
+    } = authenticate(
+        authenticator,
+        head,
+        &observation.request_id,
+        &mut observation.region,
+    )?;
+    let describe = Request::DescribeKey(DescribeKeyRequest {
+        key_id: request.key_id.clone(),
+        ..Default::default()
+    });
+    observation.mark_lookup(&mut caller);
+    observation.set_request(&*kms, &caller, &describe);
+    let mut violations = Vec::new();
+    request.violations(&mut violations);
+    reject_violations(&violations)?;
+    kms.watch_key_set(caller, request).await
 }

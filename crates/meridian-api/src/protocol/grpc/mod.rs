@@ -2,7 +2,11 @@
 
 mod caller;
 pub(crate) mod dispatch;
+mod failure;
+mod framing;
+pub(crate) mod health;
 mod key_management;
 mod key_sets;
+pub(crate) mod retries;
 mod signature;
 pub(crate) mod standard_services;

@@ -5,7 +5,7 @@
 //! `x-amz-security-token` are metadata entries. `host` is the `:authority` that the client dialed.
 
 use axum::body::Body;
-use axum::extract::Request;
+use http::request::Parts;
 use meridian_kms::{Caller, RegionName};
 
 use crate::auth::authenticator::{Authenticated, Authenticator};
@@ -22,15 +22,15 @@ pub(super) struct Signed {
 /// Verifies a request before it is decoded, and adds [`Signed`] to it.
 pub(super) async fn verify(
     authenticator: &Authenticator,
-    request: Request,
-) -> Result<Request, ProtocolError> {
-    let (mut head, body) = request.into_parts();
+    head: &mut Parts,
+    body: Body,
+) -> Result<Body, ProtocolError> {
     let body = read_grpc(body).await?;
     let Authenticated { region, caller, .. } =
-        authenticator.authenticate(&head, grpc_message(&body)?, "")?;
+        authenticator.authenticate(head, grpc_message(&body)?, "")?;
     // On an open cluster, the metadata may override any other caller.
     if !authenticator.is_open() || caller.issued.is_some() {
         head.extensions.insert(Signed { region, caller });
     }
-    Ok(Request::from_parts(head, Body::from(body)))
+    Ok(Body::from(body))
 }

@@ -4,14 +4,12 @@ use std::sync::LazyLock;
 
 use axum::Router;
 use axum::extract::Request;
-use futures::FutureExt;
 use meridian_proto::FILE_DESCRIPTOR_SET;
-use meridian_proto::v1::key_management_server::SERVICE_NAME as KEY_MANAGEMENT;
-use meridian_proto::v1::key_sets_server::SERVICE_NAME as KEY_SETS;
-use tokio::task::coop::unconstrained;
 use tonic::service::Routes;
-use tonic_health::ServingStatus;
+use tonic_health::pb::health_server::HealthServer;
 use tower::{ServiceExt as _, service_fn};
+
+use super::health::HealthService;
 
 /// Both versions of reflection. Decoding the schema takes milliseconds and megabytes, so all ports
 /// share one copy, which the first request creates.
@@ -30,38 +28,14 @@ static REFLECTION: LazyLock<Router> = LazyLock::new(|| {
 });
 
 /// Adds both services to the routes of a port.
-pub(crate) fn add_to(router: Router) -> Router {
+pub(crate) fn add_to(router: Router, health: HealthService) -> Router {
     let reflection = service_fn(|request: Request| REFLECTION.clone().oneshot(request));
-    add_health(router.into())
+    Routes::from(router)
+        .add_service(HealthServer::new(health))
         .into_axum_router()
         .route_service("/grpc.reflection.v1.ServerReflection/{*rest}", reflection)
         .route_service(
             "/grpc.reflection.v1alpha.ServerReflection/{*rest}",
             reflection,
         )
-}
-
-/// A port is healthy as long as it answers. Each request finds out whether its region has a leader.
-fn add_health(routes: Routes) -> Routes {
-    let (reporter, service) = tonic_health::server::health_reporter();
-    for name in [KEY_MANAGEMENT, KEY_SETS] {
-        // Otherwise tokio would make a task that opens many ports yield, even at a free lock.
-        unconstrained(reporter.set_service_status(name, ServingStatus::Serving))
-            .now_or_never()
-            .expect("nobody else holds the reporter's lock yet");
-    }
-    routes.add_service(service)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn one_task_can_set_up_many_ports_without_yielding() {
-        for _ in 0..200 {
-            let router = add_health(Routes::default()).into_axum_router();
-            assert!(router.has_routes());
-        }
-    }
 }

@@ -149,7 +149,7 @@ fn long_about(effect: &FieldDescriptor) -> String {
         lines.push("FROM TO: Two regions, or two nodes of one region.".into());
     }
     if is_at(effect, "node") {
-        lines.push("REGION/NODE: One node, such as eu-west-1/2.".into());
+        lines.push("REGION/NODE: One node, such as eu-west-1/2 or eu-west-1/leader.".into());
     }
     for field in fields(effect).0 {
         let about = comment(file.clone(), field.path());

@@ -45,7 +45,7 @@ pub struct FilterArgs {
     /// Only requests newer than this, such as 5m
     #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse)]
     since: Option<Duration>,
-    /// Include the successful reads that the web console makes
+    /// Include the lookups of the web console, the command line and the test fixtures
     #[arg(long)]
     all: bool,
 }
@@ -112,7 +112,7 @@ impl Filter {
         let is_caller = |text: &String| field(record, "caller").contains(text.as_str());
         let time_ms = record["time_ms"].as_u64().unwrap_or_default();
         (!args.failed || is_failed(record))
-            && (args.all || !is_console_read(record))
+            && (args.all || record["lookup"] != true)
             && is_one_of("region", &args.region)
             && is_one_of("operation", &args.operation)
             && is_one_of("result", &args.result)
@@ -125,14 +125,6 @@ impl Filter {
 /// The ID in a key ARN; any other text as it is.
 fn key_id(key: &str) -> &str {
     key.split_once(":key/").map_or(key, |(_, id)| id)
-}
-
-fn is_console_read(record: &Value) -> bool {
-    let operation = field(record, "operation");
-    let mut verbs = ["Describe", "Get", "List"].into_iter();
-    field(record, "client") == "console"
-        && !is_failed(record)
-        && verbs.any(|verb| operation.starts_with(verb))
 }
 
 /// The IDs of the keys that have this alias. Reading the log does not need the permission to list
@@ -162,7 +154,7 @@ mod tests {
             json!({"n": 0, "result": "ok", "key_arn": arn, "time_ms": now}),
             json!({"n": 1, "result": "ok", "key_arn": arn, "key_id": "alias/a"}),
             json!({"n": 2, "result": "NotFoundException", "key_id": "alias/ab"}),
-            json!({"n": 3, "result": "ok", "client": "console", "operation": "ListKeys"}),
+            json!({"n": 3, "result": "ok", "lookup": true, "operation": "ListKeys"}),
             json!({"n": 4, "result": "ok", "client": "console", "operation": "Encrypt"}),
         ];
         let passed = Filter::unresolved(args).apply(records);
@@ -185,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reads_of_the_console_are_hidden_by_default() {
+    fn lookups_are_hidden_by_default() {
         assert_eq!(passing(FilterArgs::default()), [0, 1, 2, 4]);
         let all = FilterArgs {
             all: true,

@@ -88,7 +88,7 @@ impl ClusterArgs {
             public: self.public,
             others: self.others.clone(),
             default_account: self.default_account.unwrap_or_default(),
-            history: None,
+            ..ClusterOptions::default()
         }))
     }
 

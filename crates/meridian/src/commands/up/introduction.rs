@@ -78,6 +78,7 @@ pub fn addresses(cluster: &RunningCluster, tls: Option<&Tls>, has_others: bool) 
         .map(|(name, value)| (name.to_owned(), value.to_string_lossy().into()))
         .collect();
     variables.insert("MERIDIAN_ENDPOINT".into(), url(front_door).into());
+    variables.insert("MERIDIAN_GRPC_TARGET".into(), front_door.to_string().into());
     let region = |region: &RegionPlace| {
         let nodes: Vec<String> = region
             .nodes

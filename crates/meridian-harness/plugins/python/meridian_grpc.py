@@ -1,0 +1,49 @@
+"""Reports which line of the project makes each gRPC request to KMS."""
+
+from __future__ import annotations
+
+import functools
+import os
+import sys
+from collections.abc import Callable
+from typing import Any
+
+import meridian_events as events
+from meridian_stack import project_stack
+
+SERVICE = b"/meridian.v1.KeyManagement/"
+INVOCATION_ID = "amz-sdk-invocation-id"
+
+
+def announced(metadata: Any) -> tuple[Any, ...]:
+    """Writes the event of a request, and returns its metadata with the ID of that event."""
+    pairs = tuple(metadata or ())
+    if any(name == INVOCATION_ID for name, _ in pairs):
+        return pairs
+    invocation = f"grpc-{os.urandom(16).hex()}"
+    stack = project_stack(sys._getframe())
+    events.write("call", invocation=invocation, test=events.current_test, stack=stack)
+    return (*pairs, (INVOCATION_ID, invocation))
+
+
+def announcing(method: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(method)
+    def call(self: Any, *arguments: Any, **options: Any) -> Any:
+        if getattr(self, "_method", b"").startswith(SERVICE):
+            # The parameters are the request, the timeout and the metadata.
+            if len(arguments) > 2:
+                arguments = (*arguments[:2], announced(arguments[2]), *arguments[3:])
+            else:
+                options["metadata"] = announced(options.get("metadata"))
+        return method(self, *arguments, **options)
+
+    return call
+
+
+def announce_requests(channel: Any) -> None:
+    """Takes the module of the blocking channel, or that of the asyncio one."""
+    for class_name in ("_UnaryUnaryMultiCallable", "UnaryUnaryMultiCallable"):
+        stub = getattr(channel, class_name, None)
+        for name in ("__call__", "with_call", "future"):
+            if stub is not None and name in vars(stub):
+                setattr(stub, name, announcing(getattr(stub, name)))

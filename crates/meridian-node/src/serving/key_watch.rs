@@ -1,0 +1,158 @@
+//! Serves WatchKeySet at one node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::stream::try_unfold;
+use meridian_api::{CallError, KeySetStates};
+use meridian_chaos::Staleness;
+use meridian_kms::{Caller, ErrorCode, KeyRef, Region, Request, Response, WATCH_KEY_SET};
+use meridian_proto::v1::{DescribeKeyRequest, KeySetState, WatchKeySetRequest};
+use meridian_serving::{pass_on, refusal_by_fault, serve};
+use tokio::sync::watch;
+
+use crate::serving::client_call::ClientCall;
+use crate::serving::leader_check::LeaderLost;
+use crate::serving::services::Services;
+
+/// Opens a stream for a caller who may describe the key.
+pub(super) async fn open(
+    services: Arc<Services>,
+    caller: Caller,
+    request: WatchKeySetRequest,
+) -> Result<KeySetStates, CallError> {
+    let target = Target {
+        services,
+        caller,
+        waits_for_key: request.wait_for_key(),
+        describe: Request::DescribeKey(DescribeKeyRequest {
+            key_id: Some(request.key_id.unwrap_or_default()),
+            ..Default::default()
+        }),
+    };
+    let node = &target.services.node;
+    node.resumed().await;
+    target.apply_faults().await?;
+    let watch = KeyWatch {
+        key: target.find_key().await?,
+        regions: node.view.follow(),
+        leader_lost: target.services.leader_check.subscribe(node),
+        sent: None,
+        target,
+    };
+    Ok(try_unfold(watch, KeyWatch::next).boxed())
+}
+
+/// Who watches which key.
+struct Target {
+    services: Arc<Services>,
+    caller: Caller,
+    describe: Request,
+    waits_for_key: bool,
+}
+
+impl Target {
+    /// Faults on requests treat the opening of a stream, and each later change, as one request.
+    /// Meridian's own streams are exempt: they show what the faults do.
+    async fn apply_faults(&self) -> Result<(), CallError> {
+        let (services, caller) = (&self.services, &self.caller);
+        if caller.is_lookup() {
+            return Ok(());
+        }
+        let Some(effects) = services.call_effects(WATCH_KEY_SET, caller, &self.describe) else {
+            return Ok(());
+        };
+        tokio::time::sleep(Duration::from_millis(effects.delay_ms)).await;
+        refusal_by_fault(&effects).map_or_else(|| pass_on(&effects, Ok(())), Err)
+    }
+
+    /// Authorizes the caller with a linearizable read. `None` if the stream has to wait for the key.
+    async fn find_key(&self) -> Result<Option<KeyRef>, CallError> {
+        if let Some(refusal) = self.services.refusal() {
+            return Err(refusal);
+        }
+        let call = ClientCall::new(
+            &self.services,
+            &self.caller,
+            &self.describe,
+            Staleness::default(),
+        );
+        let arn = match serve(&call).await {
+            Ok(Response::DescribeKey(response)) => response.key_metadata.and_then(|it| it.arn),
+            Ok(_) => None,
+            Err(CallError::Kms(error))
+                if self.waits_for_key && error.code == ErrorCode::NotFoundException =>
+            {
+                return Ok(None);
+            }
+            Err(error) => return Err(error),
+        };
+        let region = self.services.node.view.applied();
+        let key = arn.and_then(|arn| region.meant(&self.caller, &arn));
+        let no_arn = || CallError::Internal("DescribeKey returned no ARN.".into());
+        key.map(Some).ok_or_else(no_arn)
+    }
+
+    fn exists_in(&self, region: &Region) -> bool {
+        let name = self.describe.named_key();
+        let key = name.and_then(|name| region.meant(&self.caller, name));
+        key.is_some_and(|key| region.key(&key).is_some())
+    }
+}
+
+struct KeyWatch {
+    target: Target,
+    key: Option<KeyRef>,
+    regions: watch::Receiver<Arc<Region>>,
+    leader_lost: LeaderLost,
+    sent: Option<KeySetState>,
+}
+
+impl KeyWatch {
+    async fn next(mut self) -> Result<Option<(KeySetState, KeyWatch)>, CallError> {
+        if self.sent.as_ref().is_some_and(|it| it.deleted) {
+            return Ok(None);
+        }
+        loop {
+            if let Some(state) = self.state().await?
+                && self.sent.as_ref() != Some(&state)
+            {
+                if self.sent.replace(state.clone()).is_some() {
+                    self.target.apply_faults().await?;
+                }
+                return Ok(Some((state, self)));
+            }
+            self.changed().await?;
+        }
+    }
+
+    async fn state(&mut self) -> Result<Option<KeySetState>, CallError> {
+        if self.key.is_none() && self.target.exists_in(&self.regions.borrow_and_update()) {
+            self.key = self.target.find_key().await?;
+        }
+        let Some(key) = &self.key else {
+            return Ok(None);
+        };
+        let region = self.regions.borrow_and_update().clone();
+        Ok(Some(region.key_set_state(key)))
+    }
+
+    /// Waits until the node has applied more entries.
+    async fn changed(&mut self) -> Result<(), CallError> {
+        let problem = tokio::select! {
+            biased;
+            () = &mut self.leader_lost => "cannot confirm with a majority that its state is current",
+            changed = self.regions.changed() => match changed {
+                Ok(()) => return Ok(()),
+                Err(_) => "has stopped",
+            },
+        };
+        let node = &self.target.services.node;
+        let (region, id) = (&node.region, node.id);
+        Err(CallError::Unavailable {
+            definite: true,
+            message: format!("Node {region}/{id} {problem}. Open the stream again."),
+        })
+    }
+}

@@ -49,7 +49,7 @@ def test_a_blocked_import_says_why_and_can_be_resumed(links, tmp_path):
     refused = failure(links, "key", "rotate", "blocked").stderr
     assert HEAL in refused
     links.heal()
-    links.command(*resume)
+    assert run(*resume).returncode == 0
     assert "rotated:" in links.command("key", "rotate", "blocked")
 
 
@@ -65,7 +65,7 @@ def test_ctrl_c_prints_how_to_resume_a_rotation(links, tmp_path):
         errors = process.communicate(timeout=30)[1]
     assert process.returncode == 130
     links.heal()
-    assert "rotated:" in links.command(*suggested(errors, "key rotate"))
+    assert "rotated:" in run(*suggested(errors, "key rotate")).stdout
 
 
 def test_a_blocked_rotation_gives_the_import_command(links, tmp_path):

@@ -7,7 +7,7 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt;
 
 /// A call that the cluster refused or that did not reach it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct CallFailed {
     /// Name of the operation, as in AWS.
     pub operation: &'static str,
@@ -74,6 +74,22 @@ impl CallFailed {
             .is_none_or(|code| code.ends_with("Unavailable"))
     }
 
+    /// Whether an AWS SDK would retry: after throttling, a server error, a timeout or a broken
+    /// connection.
+    pub fn is_retryable(&self) -> bool {
+        match self.status {
+            Code::Unavailable
+            | Code::DeadlineExceeded
+            | Code::Cancelled
+            | Code::Unknown
+            | Code::Internal => true,
+            Code::ResourceExhausted => {
+                !self.is("LimitExceededException") && !self.is("RequestEntityTooLargeException")
+            }
+            _ => self.unconnected,
+        }
+    }
+
     /// What to do about it.
     pub fn hint(&self) -> Option<&'static str> {
         if self.unconnected {
@@ -110,7 +126,7 @@ const HINTS: &[(&str, &str, &str)] = &[
     (
         "KMSInvalidStateException",
         "is pending rotation",
-        "rotate to the pending key material first (`meridian key rotate KEY`), or delete it in the primary region (DeleteImportedKeyMaterial)",
+        "a key has at most one pending key material; `meridian key show KEY` shows what it waits for",
     ),
     (
         "KMSInvalidStateException",

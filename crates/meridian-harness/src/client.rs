@@ -58,6 +58,9 @@ pub struct Cluster {
     is_bystander: bool,
     /// Faults and time of a cluster in the same process, which needs no right.
     own_chaos: Option<ChaosService>,
+    /// The value of `x-meridian-client`. Only the command line has one.
+    client_name: Option<&'static str>,
+    retry_timeout: Duration,
 }
 
 /// One region of a cluster, reached through the cluster's front door.
@@ -66,6 +69,7 @@ pub struct Region {
     name: String,
     metadata: MetadataValue<Ascii>,
     cluster: Cluster,
+    invocation_id: Option<MetadataValue<Ascii>>,
 }
 
 /// A region in `GET /regions`, as far as a client needs it.
@@ -136,7 +140,23 @@ impl Cluster {
             credentials: Credentials::from_environment().map(Arc::new),
             is_bystander: false,
             own_chaos: None,
+            client_name: None,
+            retry_timeout: Duration::ZERO,
         })
+    }
+
+    /// Marks the requests as Meridian's own: those of the command line, or of a test fixture that
+    /// runs it with `MERIDIAN_CLIENT=fixture`.
+    pub fn for_command_line(mut self) -> Self {
+        let is_fixture = std::env::var_os("MERIDIAN_CLIENT").is_some_and(|it| it == "fixture");
+        self.client_name = Some(if is_fixture { "fixture" } else { "cli" });
+        self
+    }
+
+    /// Sets [`Region::retry_timeout`] for all regions.
+    pub fn with_retry_timeout(mut self, timeout: Duration) -> Self {
+        self.retry_timeout = timeout;
+        self
     }
 
     /// The same for somebody who calls while an application is under test in a cluster of ours.
@@ -277,10 +297,17 @@ impl Cluster {
     pub fn region(&self, name: &str) -> anyhow::Result<Region> {
         let metadata = MetadataValue::try_from(name)
             .with_context(|| format!("{name:?} is not a region name such as eu-west-1"))?;
+        let mut cluster = self.clone();
+        if self.client_name.is_some() {
+            // A connection reset in one region must not fail the requests to the others.
+            let address = Endpoint::from_shared(self.endpoint.clone())?;
+            cluster.channel = address.connect_timeout(CONNECT_TIMEOUT).connect_lazy();
+        }
         Ok(Region {
             name: name.to_owned(),
             metadata,
-            cluster: self.clone(),
+            cluster,
+            invocation_id: None,
         })
     }
 
@@ -370,6 +397,27 @@ impl Region {
         &self.name
     }
 
+    /// How long a caller may retry one request. Each method here makes a single attempt.
+    pub fn retry_timeout(&self) -> Duration {
+        self.cluster.retry_timeout
+    }
+
+    /// The same region with another [`retry_timeout`](Self::retry_timeout).
+    pub fn with_retry_timeout(&self, timeout: Duration) -> Region {
+        let mut region = self.clone();
+        region.cluster.retry_timeout = timeout;
+        region
+    }
+
+    /// A client for the attempts of one request, which share an invocation ID as an SDK's do.
+    pub fn for_one_request(&self) -> Region {
+        let id = MetadataValue::try_from(uuid::Uuid::new_v4().to_string());
+        Region {
+            invocation_id: Some(id.expect("a UUID is ASCII")),
+            ..self.clone()
+        }
+    }
+
     /// The same region, asked by another account.
     ///
     /// # Errors
@@ -394,8 +442,17 @@ impl Region {
         if let Some(account) = &self.cluster.account {
             metadata.insert("x-meridian-account", account.clone());
         }
-        if self.cluster.is_bystander {
-            let invocation = MetadataValue::from_static(BYSTANDER);
+        let (header, value) = match self.cluster.client_name {
+            Some(name) => ("x-meridian-client", name),
+            // Scenario steps share a connection, so a `reset` fault must fail only its own request.
+            None => ("x-meridian-reset", "status"),
+        };
+        metadata.insert(header, MetadataValue::from_static(value));
+        let invocation = match self.cluster.is_bystander {
+            true => Some(MetadataValue::from_static(BYSTANDER)),
+            false => self.invocation_id.clone(),
+        };
+        if let Some(invocation) = invocation {
             metadata.insert("amz-sdk-invocation-id", invocation);
         }
         Request::from_parts(metadata, Extensions::default(), message)
@@ -423,9 +480,13 @@ impl Region {
     pub async fn watch_key_set(&self, key_id: &str) -> Result<Streaming<KeySetState>, CallFailed> {
         let watch = WatchKeySetRequest {
             key_id: Some(key_id.to_owned()),
+            ..Default::default()
         };
         let encoded = watch.encode_to_vec();
-        let request = self.request("/meridian.v1.KeySets/WatchKeySet", watch, &encoded);
+        let mut request = self.request("/meridian.v1.KeySets/WatchKeySet", watch, &encoded);
+        // A scenario's watches are Meridian's own lookups too.
+        let name = MetadataValue::from_static(self.cluster.client_name.unwrap_or("cli"));
+        request.metadata_mut().insert("x-meridian-client", name);
         let mut client = KeySetsClient::new(self.cluster.channel.clone());
         match client.watch_key_set(request).await {
             Ok(answer) => Ok(answer.into_inner()),
@@ -451,10 +512,7 @@ operations! {
     create_key: "CreateKey" CreateKeyRequest -> CreateKeyResponse;
     describe_key: "DescribeKey" DescribeKeyRequest -> DescribeKeyResponse;
     list_keys: "ListKeys" ListKeysRequest -> ListKeysResponse;
-    create_alias: "CreateAlias" CreateAliasRequest -> CreateAliasResponse;
     list_aliases: "ListAliases" ListAliasesRequest -> ListAliasesResponse;
-    replicate_key: "ReplicateKey" ReplicateKeyRequest -> ReplicateKeyResponse;
     get_parameters_for_import: "GetParametersForImport" GetParametersForImportRequest -> GetParametersForImportResponse;
     import_key_material: "ImportKeyMaterial" ImportKeyMaterialRequest -> ImportKeyMaterialResponse;
-    rotate_key_on_demand: "RotateKeyOnDemand" RotateKeyOnDemandRequest -> RotateKeyOnDemandResponse;
 }

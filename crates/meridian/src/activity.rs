@@ -76,6 +76,12 @@ pub fn follow(source: impl Fn() -> Option<Activity> + Send + Sync + 'static) {
     TICKER.call_once(|| drop(std::thread::spawn(tick_forever)));
 }
 
+/// What the command is doing now.
+pub fn current() -> Option<String> {
+    let source = display().source.clone()?;
+    source().map(|it| it.what)
+}
+
 pub fn clear() {
     let mut display = display();
     display.erase();

@@ -204,7 +204,8 @@ impl ClientArgs {
     /// # Errors
     /// The URL or the account is invalid, or nothing answers.
     pub async fn connect(&self) -> anyhow::Result<Cluster> {
-        Cluster::connect_to(&self.endpoint, self.account.as_deref()).await
+        let cluster = Cluster::connect_to(&self.endpoint, self.account.as_deref()).await?;
+        Ok(cluster.for_command_line())
     }
 }
 

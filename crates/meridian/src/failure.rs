@@ -32,8 +32,27 @@ impl fmt::Display for CouldNotRun {
     }
 }
 
+/// An error with a better hint than its own, and with more fields for its JSON form.
+#[derive(Debug)]
+pub struct Explained {
+    pub error: anyhow::Error,
+    pub hint: String,
+    pub fields: Vec<(&'static str, serde_json::Value)>,
+}
+
+impl fmt::Display for Explained {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:#}", self.error)
+    }
+}
+
+impl std::error::Error for Explained {}
+
 /// What to do about the failure: the first advice that anything in the chain has.
-fn hint(error: &anyhow::Error) -> Option<String> {
+pub fn hint(error: &anyhow::Error) -> Option<String> {
+    if let Some(explained) = error.downcast_ref::<Explained>() {
+        return Some(explained.hint.clone());
+    }
     error.chain().find_map(|cause| {
         let call = cause
             .downcast_ref::<CallFailed>()
@@ -77,6 +96,14 @@ pub fn print(error: &anyhow::Error) {
 
 /// The failure as a program reads it.
 pub fn document(error: &anyhow::Error) -> serde_json::Value {
+    if let Some(explained) = error.downcast_ref::<Explained>() {
+        let mut document = document(&explained.error);
+        document["error"]["hint"] = json!(explained.hint);
+        for (name, value) in &explained.fields {
+            document["error"][name] = value.clone();
+        }
+        return document;
+    }
     let call = error
         .chain()
         .find_map(|cause| cause.downcast_ref::<CallFailed>());

@@ -1,15 +1,18 @@
 //! Importing one material into all regions of a key set, in the right order.
 
-use meridian_proto::v1::{ImportKeyMaterialRequest, KeySetMaterial};
+use futures::StreamExt;
+use futures::stream::FuturesOrdered;
+use meridian_proto::v1::{ImportKeyMaterialRequest, KeySetMaterial, KeySetState};
 pub use meridian_scenario::call::ImportType;
 use meridian_scenario::import;
 use prost_types::Timestamp;
 
 use crate::call_failed::CallFailed;
 use crate::client::Region;
-use crate::key_set::{IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION};
+use crate::key_set::{IMPORTED, KeySet, pending};
 use crate::material::MaterialBytes;
 use crate::watch::{Watch, WatchUpdate};
+use crate::{activity, key_state, retry};
 
 /// One material on its way to the regions of one key.
 pub struct Import<'a> {
@@ -44,9 +47,28 @@ impl Import<'_> {
         region: &Region,
         import_type: ImportType,
     ) -> anyhow::Result<Imported> {
+        let key_material_id = match self.send(region, import_type).await {
+            // The clock can be advanced between the two requests.
+            Err(error) if has_code(&error, "ExpiredImportTokenException") => {
+                self.send(region, import_type).await
+            }
+            result => result,
+        }?;
+        Ok(Imported {
+            region: region.name().to_owned(),
+            import_type,
+            key_material_id,
+            is_second_try: false,
+        })
+    }
+
+    /// GetParametersForImport and ImportKeyMaterial. Returns the material's ID.
+    async fn send(&self, region: &Region, import_type: ImportType) -> anyhow::Result<String> {
         let material = self.material.as_bytes();
         let request = import::parameters_request(self.key_id, material);
-        let parameters = region.get_parameters_for_import(request).await?;
+        let get_parameters =
+            async |it: &Region| it.get_parameters_for_import(request.clone()).await;
+        let parameters = key_state::read(region, self.key_id, get_parameters).await?;
         let wrapped = import::wrap(&parameters, material)?;
         let request = ImportKeyMaterialRequest {
             key_id: Some(self.key_id.to_owned()),
@@ -57,13 +79,37 @@ impl Import<'_> {
             ..Default::default()
         };
         let request = import::import_request(request, parameters.import_token, wrapped);
-        let answer = region.import_key_material(request).await?;
-        Ok(Imported {
-            region: region.name().to_owned(),
-            import_type,
-            key_material_id: answer.key_material_id.unwrap_or_default(),
-            is_second_try: false,
-        })
+        // After a lost response, the key may have the new material already. A reimport finds out,
+        // because only the region can tell whether the pending material has these bytes.
+        let is_reimport = matches!(import_type, ImportType::Existing);
+        let material_ids = async || {
+            let materials = key_state::get(region, self.key_id)
+                .await?
+                .materials
+                .into_iter();
+            Ok::<Vec<String>, CallFailed>(materials.map(|it| it.key_material_id).collect())
+        };
+        let before = match is_reimport {
+            true => Vec::new(),
+            false => material_ids().await?,
+        };
+        let reimport = ImportKeyMaterialRequest {
+            import_type: Some(ImportType::Existing.name().to_owned()),
+            ..request.clone()
+        };
+        let send = async |it: &Region| it.import_key_material(request.clone()).await;
+        let find_result = async || {
+            if is_reimport || material_ids().await? == before {
+                return Ok(None);
+            }
+            let send = async |it: &Region| it.import_key_material(reimport.clone()).await;
+            match retry::idempotent(region, send).await {
+                Err(failed) if failed.is("IncorrectKeyMaterialException") => Ok(None),
+                response => response.map(Some),
+            }
+        };
+        let response = retry::at_most_once(region, send, find_result).await?;
+        Ok(response.key_material_id.unwrap_or_default())
     }
 
     /// Imports into the primary: as existing material if the key has it
@@ -71,24 +117,22 @@ impl Import<'_> {
     ///
     /// # Errors
     /// As [`to_region`](Self::to_region).
-    pub async fn to_primary(&self, primary: &Region, set: &KeySet) -> anyhow::Result<Imported> {
-        let materials = set
-            .at(primary.name())
-            .map_or(&[][..], |it| &it.materials[..]);
-        if self.is_random || materials.is_empty() {
+    pub async fn to_primary(
+        &self,
+        primary: &Region,
+        state: &KeySetState,
+        set: &KeySet,
+    ) -> anyhow::Result<Imported> {
+        if self.is_random || state.materials.is_empty() {
             return self.to_region(primary, ImportType::New).await;
         }
         // Only the cluster can compute the ID of these bytes. A wrong guess is a failed request
         // in its logs, so the likelier import type goes first.
-        let is_pending = |it: &KeySetMaterial| {
-            [PENDING_ROTATION, PENDING_IMPORT_AND_ROTATION].contains(&&*it.key_material_state)
-        };
         let is_missing = |it: &KeySetMaterial| it.import_state.as_deref() != Some(IMPORTED);
-        let (first, second) =
-            match materials.iter().any(is_pending) || set.materials().any(is_missing) {
-                true => (ImportType::Existing, ImportType::New),
-                false => (ImportType::New, ImportType::Existing),
-            };
+        let (first, second) = match pending(state).is_some() || set.materials().any(is_missing) {
+            true => (ImportType::Existing, ImportType::New),
+            false => (ImportType::New, ImportType::Existing),
+        };
         match self.to_region(primary, first).await {
             // Both wrong guesses get the same error code.
             Err(error) if is_unknown_material(&error) => {}
@@ -136,8 +180,12 @@ impl Import<'_> {
         let mut refusals = Vec::new();
         loop {
             let (ready, rest) = split_ready(waiting, key_material_id, watch.set());
-            for region in ready {
-                match self.to_replica(region).await {
+            let imports = ready
+                .into_iter()
+                .map(async |it| (it, self.to_replica(it).await));
+            let mut imports: FuturesOrdered<_> = imports.collect();
+            while let Some((region, result)) = imports.next().await {
+                match result {
                     Ok(imported) => tell(ImportProgress::Imported(&imported)),
                     Err(error) => {
                         tell(ImportProgress::Refused(region.name(), &error));
@@ -150,7 +198,15 @@ impl Import<'_> {
                 return Ok(refusals);
             }
             let names: Vec<&str> = waiting.iter().map(|region| region.name()).collect();
-            let one_more = |set: &KeySet| names.iter().any(|name| set.knows(name, key_material_id));
+            activity::set(format!(
+                "waiting until {} can import the key material",
+                names.join(", ")
+            ));
+            let one_more = |set: &KeySet| {
+                names
+                    .iter()
+                    .any(|name| set.can_import(name, key_material_id))
+            };
             watch
                 .until(one_more, |seen| match seen {
                     WatchUpdate::Change(change) => {
@@ -172,7 +228,7 @@ pub enum ImportProgress<'a> {
     HistoryEvent(WatchUpdate<'a>),
 }
 
-/// Those that have heard of the material, and those that have not.
+/// The regions that can import the material now, and the others.
 fn split_ready<'a>(
     waiting: Vec<&'a Region>,
     key_material_id: &str,
@@ -180,12 +236,16 @@ fn split_ready<'a>(
 ) -> (Vec<&'a Region>, Vec<&'a Region>) {
     waiting
         .into_iter()
-        .partition(|region| set.knows(region.name(), key_material_id))
+        .partition(|region| set.can_import(region.name(), key_material_id))
 }
 
 /// Whether the region refused because the bytes are not a material of the key.
 pub fn is_unknown_material(error: &anyhow::Error) -> bool {
+    has_code(error, "IncorrectKeyMaterialException")
+}
+
+pub fn has_code(error: &anyhow::Error, code: &str) -> bool {
     error
         .downcast_ref::<CallFailed>()
-        .is_some_and(|failed| failed.is("IncorrectKeyMaterialException"))
+        .is_some_and(|failed| failed.is(code))
 }

@@ -21,11 +21,16 @@ pub const PENDING_IMPORT_AND_ROTATION: &str = "PENDING_MULTI_REGION_IMPORT_AND_R
 /// Import state of a material whose bytes a region holds.
 pub const IMPORTED: &str = "IMPORTED";
 
+/// Key states that end by themselves, and in which most operations fail.
+pub const TRANSIENT_STATES: [&str; 2] = ["Creating", "Updating"];
+
 /// The last known state of one key, by region. A region that was not heard of
 /// or that lacks the key has none.
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
     states: BTreeMap<String, KeySetState>,
+    /// The last states of regions that have become unreachable, to show what changed meanwhile.
+    outdated: BTreeMap<String, KeySetState>,
     /// The active faults, as of the last `Watch::with_faults`.
     pub faults: Vec<Fault>,
 }
@@ -33,7 +38,8 @@ pub struct KeySet {
 impl KeySet {
     /// Takes the newer state of a region and gives what became different, in words.
     pub fn learn(&mut self, region: &str, state: KeySetState) -> Vec<String> {
-        let before = self.states.get(region);
+        let outdated = self.outdated.remove(region);
+        let before = self.states.get(region).or(outdated.as_ref());
         let differences = differences(before, &state);
         if state.deleted {
             self.states.remove(region);
@@ -41,6 +47,14 @@ impl KeySet {
             self.states.insert(region.to_owned(), state);
         }
         differences
+    }
+
+    /// Stops relying on the region's last state. Returns whether there was one.
+    pub fn forget(&mut self, region: &str) -> bool {
+        let last = self.states.remove_entry(region);
+        let was_known = last.is_some();
+        self.outdated.extend(last);
+        was_known
     }
 
     /// What the region said last.
@@ -71,9 +85,11 @@ impl KeySet {
         self.states.values().flat_map(|state| &state.materials)
     }
 
-    /// Whether the region can import the material's bytes: it has heard of it.
-    pub fn knows(&self, region: &str, id: &str) -> bool {
-        self.material(region, id).is_some()
+    /// Whether the region knows the material's ID, and its key state allows an import.
+    pub fn can_import(&self, region: &str, id: &str) -> bool {
+        self.at(region).is_some_and(|state| {
+            material(state, id).is_some() && !TRANSIENT_STATES.contains(&state.key_state.as_str())
+        })
     }
 
     /// Whether the material has this state in all of the regions.
@@ -116,6 +132,18 @@ impl KeySet {
 pub fn material<'a>(state: &'a KeySetState, id: &str) -> Option<&'a KeySetMaterial> {
     let mut materials = state.materials.iter();
     materials.find(|material| material.key_material_id == id)
+}
+
+/// The material that the next rotation leads to.
+pub fn pending(state: &KeySetState) -> Option<&KeySetMaterial> {
+    let states = [PENDING_ROTATION, PENDING_IMPORT_AND_ROTATION];
+    let mut materials = state.materials.iter();
+    materials.find(|it| states.contains(&it.key_material_state.as_str()))
+}
+
+/// Whether the region has the bytes of this imported material.
+pub fn is_imported(state: &KeySetState, id: &str) -> bool {
+    material(state, id).is_some_and(|it| it.import_state.as_deref() == Some(IMPORTED))
 }
 
 /// The beginning of a material id: enough to tell the materials of a key apart.

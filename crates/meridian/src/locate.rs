@@ -2,11 +2,13 @@
 
 use futures::future::join_all;
 use meridian_kms::KeyId;
-use meridian_proto::v1::{DescribeKeyRequest, KeyMetadata};
+use meridian_proto::v1::KeySetState;
 
 use crate::call_failed::CallFailed;
 use crate::client::{Cluster, Region};
 use crate::failure::advice;
+use crate::retry::{Attempts, OPTIONAL_REGION_TIMEOUT};
+use crate::{activity, key_state};
 
 /// A key and the regions that hold it.
 pub struct Located {
@@ -66,44 +68,66 @@ pub async fn locate(cluster: &Cluster, key: &str, from: Option<&str>) -> anyhow:
         Some(name) => vec![cluster.region(name)?],
         None => cluster.regions().await?,
     };
-    let name = full_name(key);
-    let answers = join_all(asked.iter().map(|region| describe(region, &name))).await;
-    let found = one_key(key, answers, only.is_some())?;
-    let configuration = found.multi_region_configuration.as_ref();
-    let primary = configuration
-        .and_then(|configuration| configuration.primary_key.as_ref())
-        .and_then(|primary| primary.region.clone());
-    let Some(primary) = primary else {
-        let region = found.arn.as_deref().and_then(region_of_arn);
-        return located(cluster, &found, &[region.unwrap_or_default().to_owned()]);
-    };
-    // A replica may not have heard of the newest members yet; the primary knows
-    // them all. If it cannot be asked, the replica's knowledge has to do.
-    let key_id = found.key_id.clone().unwrap_or_default();
-    let at_primary = describe(&cluster.region(&primary)?, &key_id).await;
-    let found = at_primary.unwrap_or(found);
-    let mut regions = vec![primary.clone()];
-    let configuration = found.multi_region_configuration.as_ref();
-    let replicas = configuration.map(|configuration| configuration.replica_keys.as_slice());
-    let mut replicas: Vec<String> = replicas
-        .unwrap_or_default()
-        .iter()
-        .filter_map(|replica| replica.region.clone())
-        .filter(|region| *region != primary)
-        .collect();
-    replicas.sort();
-    regions.append(&mut replicas);
-    located(cluster, &found, &regions)
+    let answers = ask_all(&asked, &full_name(key)).await;
+    let mut state = one_key(key, answers, only.is_some())?;
+    // Only the primary is sure to know the newest replicas. If it is down, this state has to do.
+    if state.region != state.primary_region {
+        let primary = cluster.region(&state.primary_region)?;
+        state = ask_briefly(&primary, &state.key_id).await.unwrap_or(state);
+    }
+    activity::set("reading the state of the key");
+    let metadata = key_state::describe(&cluster.region(&state.region)?, &state.key_id).await?;
+    Ok(Located {
+        regions: regions_of(cluster, &state)?,
+        key_id: state.key_id,
+        origin: metadata.origin.unwrap_or_default(),
+        multi_region: metadata.multi_region.unwrap_or_default(),
+    })
 }
 
-fn located(cluster: &Cluster, found: &KeyMetadata, regions: &[String]) -> anyhow::Result<Located> {
-    let regions: anyhow::Result<Vec<Region>> =
-        regions.iter().map(|name| cluster.region(name)).collect();
-    Ok(Located {
-        key_id: found.key_id.clone().unwrap_or_default(),
-        origin: found.origin.clone().unwrap_or_default(),
-        multi_region: found.multi_region.unwrap_or_default(),
-        regions: regions?,
+async fn ask_briefly(region: &Region, key: &str) -> Result<KeySetState, CallFailed> {
+    key_state::get(&region.with_retry_timeout(OPTIONAL_REGION_TIMEOUT), key).await
+}
+
+/// Asks every region. It keeps retrying those that fail only while no other has the key.
+async fn ask_all(regions: &[Region], key: &str) -> Vec<Result<KeySetState, CallFailed>> {
+    let Some(mut attempts) = regions.first().map(Attempts::new) else {
+        return Vec::new();
+    };
+    loop {
+        let answers = join_all(regions.iter().map(|region| ask_briefly(region, key))).await;
+        let mut errors = answers.iter().filter_map(|it| it.as_ref().err());
+        let Some(failed) = errors.find(|it| it.is_retryable()) else {
+            return answers;
+        };
+        if answers.iter().any(Result::is_ok) || attempts.back_off(failed.clone()).await.is_err() {
+            return answers;
+        }
+    }
+}
+
+/// The regions of a key, in the order of [`Located::regions`].
+pub fn regions_of(cluster: &Cluster, state: &KeySetState) -> anyhow::Result<Vec<Region>> {
+    let primary = state
+        .handing_over_to
+        .as_ref()
+        .unwrap_or(&state.primary_region);
+    let mut names: Vec<&String> = state.members.iter().map(|it| &it.region).collect();
+    names.retain(|it| *it != primary);
+    names.sort();
+    names.insert(0, primary);
+    names.into_iter().map(|it| cluster.region(it)).collect()
+}
+
+/// The region with this name among those of the cluster.
+pub fn served_region(served: &[Region], name: &str) -> anyhow::Result<Region> {
+    let region = served.iter().find(|region| region.name() == name);
+    region.cloned().ok_or_else(|| {
+        let names: Vec<&str> = served.iter().map(Region::name).collect();
+        advice(
+            format!("the cluster has no region {name}"),
+            format!("its regions are {}", names.join(", ")),
+        )
     })
 }
 
@@ -123,48 +147,36 @@ pub fn alias_name(alias: &str) -> String {
     }
 }
 
-/// What one region says of a key.
-pub async fn describe(region: &Region, key: &str) -> Result<KeyMetadata, CallFailed> {
-    let answer = region
-        .describe_key(DescribeKeyRequest {
-            key_id: Some(key.to_owned()),
-            ..Default::default()
-        })
-        .await?;
-    Ok(answer.key_metadata.map(|boxed| *boxed).unwrap_or_default())
-}
-
 /// The one key that the regions' answers agree on. If only one region was meant,
 /// what it says is the answer.
 fn one_key(
     key: &str,
-    answers: Vec<Result<KeyMetadata, CallFailed>>,
+    answers: Vec<Result<KeySetState, CallFailed>>,
     one_was_meant: bool,
-) -> anyhow::Result<KeyMetadata> {
-    let mut found: Vec<KeyMetadata> = Vec::new();
+) -> anyhow::Result<KeySetState> {
+    let mut found: Vec<KeySetState> = Vec::new();
     let mut unknown_here = None;
     let mut unanswered = Vec::new();
     for answer in answers {
         match answer {
-            Ok(metadata) => found.push(metadata),
+            Ok(state) => found.push(state),
             Err(failed) if failed.is("NotFoundException") => unknown_here = Some(failed),
-            Err(failed) if failed.is_unanswered() => unanswered.push(failed),
+            Err(failed) if failed.is_retryable() => unanswered.push(failed),
             Err(failed) => return Err(failed.into()),
         }
     }
     if let Some(other) = found.iter().find(|other| other.key_id != found[0].key_id) {
-        let arn = |key: &KeyMetadata| key.arn.clone().unwrap_or_default();
         return Err(advice(
             format!(
                 "{key} refers to different keys: {} and {}",
-                arn(&found[0]),
-                arn(other)
+                found[0].arn, other.arn
             ),
             "choose a region with --from REGION",
         ));
     }
-    if let Some(metadata) = found.into_iter().next() {
-        return Ok(metadata);
+    let recency = |it: &KeySetState| (it.epoch, it.version, it.region == it.primary_region);
+    if let Some(state) = found.into_iter().max_by_key(recency) {
+        return Ok(state);
     }
     match (unknown_here, unanswered.pop()) {
         (_, Some(failed)) => Err(anyhow::Error::new(failed)
@@ -194,21 +206,21 @@ mod tests {
     use tonic::{Code, Status};
     use tonic_types::{ErrorDetails, StatusExt};
 
-    fn key(id: &str) -> Result<KeyMetadata, CallFailed> {
-        Ok(KeyMetadata {
-            key_id: Some(id.to_owned()),
-            arn: Some(format!("arn:{id}")),
+    fn key(id: &str) -> Result<KeySetState, CallFailed> {
+        Ok(KeySetState {
+            key_id: id.to_owned(),
+            arn: format!("arn:{id}"),
             ..Default::default()
         })
     }
 
-    fn not_found() -> Result<KeyMetadata, CallFailed> {
+    fn not_found() -> Result<KeySetState, CallFailed> {
         let details = ErrorDetails::with_error_info("NotFoundException", "", HashMap::new());
         let status = Status::with_error_details(Code::NotFound, "Key does not exist", details);
         Err(CallFailed::new("DescribeKey", "eu-west-1", &status))
     }
 
-    fn unanswered() -> Result<KeyMetadata, CallFailed> {
+    fn unanswered() -> Result<KeySetState, CallFailed> {
         let status = Status::unavailable("no leader");
         Err(CallFailed::new("DescribeKey", "eu-west-1", &status))
     }
@@ -236,7 +248,7 @@ mod tests {
             vec![not_found(), key("mrk-1"), unanswered()],
             false,
         );
-        assert_eq!(found.unwrap().key_id.as_deref(), Some("mrk-1"));
+        assert_eq!(found.unwrap().key_id, "mrk-1");
     }
 
     #[test]

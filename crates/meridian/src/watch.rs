@@ -13,11 +13,9 @@ use crate::call_failed::CallFailed;
 use crate::client::Cluster;
 use crate::client::Region;
 use crate::key_set::KeySet;
+use crate::retry::Backoff;
 use meridian_chaos::Fault;
 use meridian_proto::v1::{KeySetState, ListFaultsRequest};
-
-/// Pause before a stream is opened again.
-const REOPEN_PAUSE: Duration = Duration::from_millis(250);
 
 /// How long nothing may happen before a waiting user is told why.
 const QUIET: Duration = Duration::from_secs(3);
@@ -26,7 +24,7 @@ const QUIET: Duration = Duration::from_secs(3);
 #[derive(Debug)]
 enum News {
     State(Box<KeySetState>),
-    /// The stream could not be opened or broke; it is being opened again.
+    /// The stream could not be opened; it is being opened again.
     Lost(CallFailed),
 }
 
@@ -71,6 +69,10 @@ impl Watch {
         }
     }
 
+    pub fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
     /// What is known now.
     pub fn set(&self) -> &KeySet {
         &self.set
@@ -104,7 +106,15 @@ impl Watch {
                         differences,
                     });
                 }
-                (_, News::Lost(failed)) if is_silence(&failed) => {}
+                (region, News::Lost(failed)) if is_silence(&failed) => {
+                    if self.set.forget(&region) {
+                        let differences = vec!["unreachable, or key not found".to_owned()];
+                        return Ok(RegionChange {
+                            region,
+                            differences,
+                        });
+                    }
+                }
                 (_, News::Lost(failed)) => return Err(failed),
             }
         }
@@ -135,38 +145,32 @@ impl Watch {
 
 /// Whether to wait for better times.
 fn is_silence(failed: &CallFailed) -> bool {
-    failed.is_unanswered() || failed.is("NotFoundException")
+    failed.is_retryable() || failed.is("NotFoundException")
 }
 
 /// Sends everything that the region tells, for as long as somebody listens.
 async fn follow(region: Region, key_id: String, news: mpsc::Sender<(String, News)>) {
-    loop {
-        let lost = match region.watch_key_set(&key_id).await {
-            Err(failed) => Some(failed),
-            Ok(mut stream) => loop {
-                match stream.message().await {
-                    Ok(Some(state)) => {
-                        let state = News::State(Box::new(state));
-                        if news.send((region.name().to_owned(), state)).await.is_err() {
-                            return;
-                        }
-                    }
-                    Ok(None) => break None,
-                    Err(status) => {
-                        break Some(CallFailed::new("WatchKeySet", region.name(), &status));
-                    }
-                }
-            },
+    let send = |it: News| news.send((region.name().to_owned(), it));
+    let mut backoff = Backoff::default();
+    while !news.is_closed() {
+        let mut has_opened = false;
+        let ended = async {
+            let mut stream = region.watch_key_set(&key_id).await?;
+            let failed = |status| CallFailed::new("WatchKeySet", region.name(), &status);
+            while let Some(state) = stream.message().await.map_err(failed)? {
+                has_opened = true;
+                let _ = send(News::State(Box::new(state))).await;
+            }
+            Ok::<(), CallFailed>(())
         };
-        if let Some(failed) = lost
-            && news
-                .send((region.name().to_owned(), News::Lost(failed)))
-                .await
-                .is_err()
-        {
-            return;
+        let ended = ended.await;
+        // A stream also breaks when the leader changes, so only a failure to reopen it counts.
+        if has_opened {
+            backoff = Backoff::default();
+        } else if let Err(failed) = ended {
+            let _ = send(News::Lost(failed)).await;
         }
-        tokio::time::sleep(REOPEN_PAUSE).await;
+        backoff.sleep().await;
     }
 }
 
@@ -312,6 +316,16 @@ mod tests {
             .until(|set| set.at("us").is_some(), |_| {})
             .await
             .unwrap();
+    }
+
+    #[tokio::test]
+    async fn the_state_of_an_unreachable_region_is_not_relied_on() {
+        let down = Answer::Refused(Status::unavailable("no leader"));
+        let mut watch = watch(vec![("us", vec![Answer::Broken(vec![sees("m1")]), down])]).await;
+        for is_known in [true, false] {
+            watch.changed().await.unwrap();
+            assert_eq!(watch.set().at("us").is_some(), is_known);
+        }
     }
 
     #[tokio::test]

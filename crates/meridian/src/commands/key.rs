@@ -1,15 +1,21 @@
 //! `meridian key`: what takes many calls to many regions, in one command.
 
 mod again;
+mod conditions;
 mod create;
 mod each_region;
 mod import;
 mod list;
 mod members;
+mod new_material;
+mod resume;
 mod rotate;
 mod show;
 mod spread;
+mod timeout;
 mod wait;
+
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
@@ -19,7 +25,11 @@ use crate::console::Console;
 use crate::locate::{Located, locate};
 use crate::shell::CommandLine;
 pub use list::aliases;
-use wait::{Resume, WaitArgs};
+use resume::Resume;
+use timeout::TimeoutArgs;
+
+/// How long `key list` and `key show` retry a request.
+const READ_RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Args)]
 pub struct KeyArgs {
@@ -47,6 +57,8 @@ enum KeyCommand {
     List,
     /// Show the state and key material of a key in each region
     Show(show::ShowArgs),
+    /// Wait for a key state or a key material state in the regions of a key
+    Wait(wait::WaitArgs),
 }
 
 /// Which key, and where to look for it.
@@ -74,21 +86,24 @@ impl KeyRef {
 }
 
 impl KeyCommand {
-    /// `None` for the commands that do not wait for replication.
-    fn wait(&self) -> Option<WaitArgs> {
+    /// `None` for the commands that only read.
+    fn wait(&self) -> Option<TimeoutArgs> {
         match self {
             Self::Create(args) => Some(args.wait),
             Self::Import(args) => Some(args.wait),
             Self::Rotate(args) => Some(args.wait),
             Self::Replicate(args) => Some(args.wait),
             Self::Move(args) => Some(args.wait),
-            Self::EachRegion(_) | Self::List | Self::Show(_) => None,
+            Self::Wait(args) => Some(args.wait),
+            Self::EachRegion(command) => Some(command.target().wait),
+            Self::List | Self::Show(_) => None,
         }
     }
 }
 
 pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
-    let (wait, format, resume) = (args.command.wait(), args.client.output, Resume::default());
+    let (wait, format) = (args.command.wait(), args.client.output);
+    let resume = Resume::new(std::env::args_os().skip(1));
     let work = Box::pin(dispatch(args, &resume));
     match wait {
         Some(wait) => wait.limit(work, &resume, format).await,
@@ -98,14 +113,25 @@ pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
 
 async fn dispatch(args: KeyArgs, resume: &Resume) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let cluster = args.client.connect().await?;
+    let retry_timeout = args
+        .command
+        .wait()
+        .map_or(READ_RETRY_TIMEOUT, TimeoutArgs::retry_timeout);
+    let cluster = args
+        .client
+        .connect()
+        .await?
+        .with_retry_timeout(retry_timeout);
     match args.command {
         KeyCommand::Create(args) => create::run(&cluster, console, args, resume).await,
         KeyCommand::Import(args) => import::run(&cluster, console, args, resume).await,
         KeyCommand::Rotate(args) => rotate::run(&cluster, console, args, resume).await,
         KeyCommand::Replicate(args) => members::replicate(&cluster, console, args, resume).await,
-        KeyCommand::Move(args) => members::move_primary(&cluster, console, args, resume).await,
-        KeyCommand::EachRegion(command) => each_region::run(&cluster, console, command).await,
+        KeyCommand::Move(args) => members::move_primary(&cluster, console, args).await,
+        KeyCommand::EachRegion(command) => {
+            each_region::run(&cluster, console, command, resume).await
+        }
+        KeyCommand::Wait(args) => wait::run(&cluster, console, args).await,
         KeyCommand::List => list::run(&cluster, console).await,
         KeyCommand::Show(args) => show::run(&cluster, console, args).await,
     }

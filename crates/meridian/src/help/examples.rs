@@ -78,6 +78,12 @@ meridian key move orders --to eu-west-1
 Show a key by its alias
 meridian key show alias/orders
 
+[meridian key wait]
+Wait until a new replica key can be used
+meridian key wait orders --state Enabled --region eu-west-1 --timeout 1m
+Wait until every region has acknowledged the new key material
+meridian key wait orders --material-state PENDING_ROTATION
+
 [meridian key enable]
 Enable a key in all its regions
 meridian key enable orders --all-regions

@@ -2,17 +2,18 @@
 
 use prost_types::Timestamp;
 
+use super::conditions::WAITING_FOR_ACKNOWLEDGEMENTS;
 use super::show::first_look;
 use super::spread::Spread;
 use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
 use crate::import::{Import, ImportType, is_unknown_material};
-use crate::key_set::{IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, short};
+use crate::key_set::{IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, short};
 use crate::locate::Located;
 use crate::material::MaterialBytes;
-use crate::report;
 use crate::watch::Watch;
+use crate::{key_state, report};
 
 /// A material that regions know but do not hold.
 struct Gap {
@@ -31,17 +32,67 @@ pub async fn run(
 ) -> anyhow::Result<()> {
     let mut watch = first_look(cluster, key).await?;
     let regions = key.region_names();
-    if watch.set().material_ids(&regions).is_empty() {
+    if watch
+        .set()
+        .at(&regions[0])
+        .is_some_and(|it| it.materials.is_empty())
+    {
         return Err(advice(
             format!("{} has no key material yet", key.key_id),
             "use --all-regions instead of --again",
         ));
     }
     let spread = Spread::steps(console, key);
-    let gaps = gaps(&regions, watch.set());
+    let mut filled = 0;
+    // Regions that are down or behind do not delay the others: each gets its turn when it is back.
+    let mut remaining = regions.clone();
+    loop {
+        let set = watch.set();
+        let gaps = gaps(&remaining, set);
+        remaining.retain(|it| !knows_all_materials(it, &regions, set));
+        fill_all(&spread, &gaps, materials, valid_to, &mut watch).await?;
+        filled += gaps.len();
+        let Some(next) = remaining.first() else {
+            break;
+        };
+        // This fails if the region stays down.
+        key_state::find(&cluster.region(next)?, &key.key_id).await?;
+        let what = format!("waiting for replication to {}", remaining.join(", "));
+        let one_more = |set: &KeySet| {
+            remaining
+                .iter()
+                .any(|it| knows_all_materials(it, &regions, set))
+        };
+        spread.wait(&what, one_more, &mut watch).await?;
+    }
+    if filled == 0 {
+        console.say("no key material is missing");
+    }
+    let is_done = |set: &KeySet| is_whole(&regions, set);
+    spread
+        .wait_unless_blocked(WAITING_FOR_ACKNOWLEDGEMENTS, is_done, &mut watch)
+        .await?;
+    console.say("");
+    report::print(console, key, watch.with_faults().await);
+    Ok(())
+}
+
+/// Whether the region is reachable, and knows the ID of every material that the primary has.
+fn knows_all_materials(region: &str, regions: &[String], set: &KeySet) -> bool {
+    let ids = set.material_ids(&regions[..1]);
+    set.at(region).is_some() && ids.iter().all(|id| set.material(region, id).is_some())
+}
+
+async fn fill_all(
+    spread: &Spread<'_>,
+    gaps: &[Gap],
+    materials: &[MaterialBytes],
+    valid_to: Option<Timestamp>,
+    watch: &mut Watch,
+) -> anyhow::Result<()> {
     let mut unknown = Vec::new();
-    for gap in &gaps {
-        if !fill(&spread, gap, materials, valid_to, &mut watch).await? {
+    for gap in gaps {
+        if !fill(spread, gap, materials, valid_to, watch).await? {
             unknown.push(gap);
         }
     }
@@ -55,20 +106,6 @@ pub async fn run(
             "pass --material FILE for each saved key material of this key",
         ));
     }
-    if let Some(silent) = regions.iter().find(|it| watch.set().at(it).is_none()) {
-        return Err(advice(
-            format!("{silent} is unreachable, and may also be missing key material"),
-            "retry when `meridian status` shows a leader for it",
-        ));
-    }
-    if gaps.is_empty() {
-        console.say("no key material is missing");
-    }
-    spread
-        .hear(|set| is_whole(&regions, set), &mut watch)
-        .await?;
-    console.say("");
-    report::print(console, key, watch.with_faults().await);
     Ok(())
 }
 
@@ -107,6 +144,9 @@ async fn fill(
 ) -> anyhow::Result<bool> {
     let regions = spread.key.choose(&gap.regions)?;
     let (first, rest) = regions.split_first().expect("a gap is in a region");
+    spread
+        .wait_while(watch.cluster(), first, &TRANSIENT_STATES)
+        .await?;
     for material in materials {
         let import = Import {
             key_id: &spread.key.key_id,

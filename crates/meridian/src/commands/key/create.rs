@@ -1,23 +1,35 @@
 //! `meridian key create`: a key with its replicas, first material and alias.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest};
+use futures::future::join_all;
+use meridian_crypto::{Entropy, OsEntropy};
+use meridian_kms::{KeyId, Request};
+use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest, KeySetState, Tag};
 use meridian_scenario::import::takes_32_bytes;
 
-use super::spread::{self, Spread};
-use super::wait::{Resume, WaitArgs, file_of};
-use crate::activity;
+use super::new_material::{self, is_imported_in};
+use super::resume::Resume;
+use super::spread::Spread;
+use super::timeout::TimeoutArgs;
 use crate::client::{Cluster, Region};
 use crate::console::Console;
 use crate::failure::advice;
 use crate::import::Import;
 use crate::key_set::KeySet;
-use crate::locate::{Located, alias_name};
+use crate::locate::{Located, alias_name, served_region};
 use crate::material::MaterialSource;
-use crate::report;
-use crate::watch::{Watch, WatchUpdate};
+use crate::watch::Watch;
+use crate::{activity, key_state, report, retry};
+
+/// CreateKey has no idempotency token, so the command chooses the key ID with this tag. The cluster
+/// does not store it.
+const KEY_ID_TAG: &str = "_meridian_key_id_";
+
+/// How long to wait for stale reads to show the new key. A fault can hide it for any time.
+const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Args)]
 pub struct CreateArgs {
@@ -51,8 +63,14 @@ pub struct CreateArgs {
     /// Description of the key
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
+    /// Resume the creation of this key; an interrupted command prints this option
+    ///
+    /// If only some regions have the key's random key material and it was not saved, the command
+    /// creates another key, and leaves this one unchanged.
+    #[arg(long, value_name = "KEY_ID", value_parser = key_id)]
+    resume: Option<String>,
     #[command(flatten)]
-    pub wait: WaitArgs,
+    pub wait: TimeoutArgs,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -81,78 +99,136 @@ pub async fn run(
     check(&args)?;
     let material = args.material.as_ref().map(MaterialSource::take);
     let material = material.transpose()?;
-    if let Some(material) = &material {
-        spread::keep(material, args.save.as_deref(), console)?;
+    let multi_region = args.multi_region || !args.replicate_to.is_empty();
+    let mut key = Located {
+        key_id: args
+            .resume
+            .clone()
+            .unwrap_or_else(|| new_key_id(multi_region)),
+        origin: args.origin.as_str().to_owned(),
+        multi_region,
+        regions: choose(cluster.regions().await?, &args)?,
+    };
+    let mut existing = match &args.resume {
+        Some(id) => key_state::find(key.primary(), id).await?,
+        None => None,
+    };
+    let is_random = args.material == Some(MaterialSource::Random);
+    let mut abandoned = None;
+    if let Some(id) = current_material(&existing).filter(|_| is_random)
+        && !is_imported_in(&key.regions, &key.key_id, id).await?
+    {
+        // A key's first material is current at once. It cannot be replaced, and may have been used.
+        let old = std::mem::replace(&mut key.key_id, new_key_id(multi_region));
+        console.say(format!(
+            "starting again with a new key, because the key material of {old} was not saved. If \
+             nothing was encrypted with that key, run `meridian key delete {old} --all-regions`."
+        ));
+        (existing, abandoned) = (None, Some(old));
     }
-    let key = create(cluster, &args).await?;
-    resume.set(remaining_steps(&key.key_id, &args));
-    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
+    let first_material = current_material(&existing);
+    let material = material.filter(|_| !(is_random && first_material.is_some()));
+    resume.set_option("--region", key.primary().name());
+    resume.set_option("--resume", &key.key_id);
+    if is_random {
+        resume.note.replace(Some(
+            "The random key material was not saved. If only some regions have it, resuming starts \
+             again with a new key."
+                .to_owned(),
+        ));
+    }
+    if let Some(material) = &material {
+        new_material::save(
+            material,
+            args.save.as_deref(),
+            "--material",
+            console,
+            resume,
+        )?;
+    }
+    if existing.is_none() {
+        // A cluster of an earlier release chooses the ID itself.
+        key.key_id = create(&key, &args).await?;
+        resume.set_option("--resume", &key.key_id);
+        Spread::steps(console, &key).step(key.primary().name(), &format!("created {}", key.key_id));
+    }
     let import = material.as_ref().map(|material| Import {
         key_id: &key.key_id,
         material,
-        is_random: args.material == Some(MaterialSource::Random),
-        key_material_id: None,
+        is_random,
+        key_material_id: first_material,
         valid_to: None,
         description: None,
     });
     let spread = Spread::steps(console, &key);
-    spread.step(key.primary().name(), &format!("created {}", key.key_id));
-    let (primary, replicas) = (key.primary(), &key.regions[1..]);
-    let first_material = match &import {
-        Some(import) => Some(
-            spread
-                .import(import, std::slice::from_ref(primary), &mut watch)
-                .await?,
-        ),
-        None => None,
-    };
-    spread.replicate(replicas).await?;
-    if let (Some(import), Some(id)) = (&import, &first_material) {
-        spread.import_rest(import, id, replicas, &mut watch).await?;
+    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
+    import_and_replicate(&spread, import.as_ref(), &existing, &mut watch).await?;
+    resume.note.take();
+    let is_ready = |set: &KeySet, region: &str| is_made(set, region, args.material.is_some());
+    spread
+        .wait_in(
+            &key.region_names(),
+            "the key is ready",
+            is_ready,
+            &mut watch,
+        )
+        .await?;
+    let alias = args.alias.as_deref().map(alias_name);
+    if let Some(alias) = &alias {
+        create_alias(&key, alias, existing.is_some()).await?;
     }
-    let names = key.region_names();
-    let ready = |set: &KeySet| {
-        names
-            .iter()
-            .all(|name| is_made(set, name, import.is_some()))
-    };
-    let what = "waiting for the key to be ready in every region";
-    activity::set(what);
-    let tell = |seen: WatchUpdate<'_>| {
-        if let WatchUpdate::Quiet(set) = seen {
-            spread.tell_waiting(what, set);
-        }
-    };
-    watch.until(ready, tell).await?;
-    if let Some(alias) = &args.alias {
-        name(&key, alias).await?;
-    }
+    let name = alias.as_ref().unwrap_or(&key.key_id);
+    let visible = join_all(key.regions.iter().map(|it| key_state::describe(it, name)));
+    // The key is complete, whatever these reads return.
+    let _ = tokio::time::timeout(VISIBILITY_TIMEOUT, visible).await;
     console.say("");
-    report::print(console, &key, watch.with_faults().await);
+    let set = watch.with_faults().await;
+    match abandoned.filter(|_| console.is_json()) {
+        Some(old) => {
+            let mut document = report::document(&key, set);
+            document["abandoned_key_id"] = old.into();
+            console.document(&document);
+        }
+        None => report::print(console, &key, set),
+    }
     Ok(())
 }
 
-/// What the user must do if the command stops after it has created the key.
-fn remaining_steps(id: &str, args: &CreateArgs) -> String {
-    let mut steps = vec![format!("check the key with `meridian key show {id}`")];
-    if let Some(source) = &args.material {
-        steps.push(match file_of(source, args.save.as_deref()) {
-            Some(file) => {
-                let file = meridian_escape::shell(file);
-                format!("run `meridian key import {id} --material {file} --all-regions`")
-            }
-            None => "create another key if a region lacks the random key material, which was not \
-                     saved"
-                .to_owned(),
-        });
+fn current_material(primary: &Option<KeySetState>) -> Option<&str> {
+    primary.as_ref()?.current_key_material_id.as_deref()
+}
+
+/// Skips what the `existing` primary of a resumed command has already.
+async fn import_and_replicate(
+    spread: &Spread<'_>,
+    import: Option<&Import<'_>>,
+    existing: &Option<KeySetState>,
+    watch: &mut Watch,
+) -> anyhow::Result<()> {
+    let (primary, replicas) = spread.key.regions.split_at(1);
+    let id = match (import, current_material(existing)) {
+        (Some(import), None) => Some(spread.import(import, primary, watch).await?),
+        (_, id) => id.map(str::to_owned),
+    };
+    let members = existing.iter().flat_map(|it| &it.members);
+    let mut missing = replicas.to_vec();
+    missing.retain(|region| members.clone().all(|it| it.region != region.name()));
+    spread.replicate(&missing).await?;
+    if let (Some(import), Some(id)) = (import, id) {
+        spread.import_rest(import, &id, replicas, watch).await?;
     }
-    if let Some(alias) = &args.alias {
-        let alias = meridian_escape::shell(alias);
-        steps.push(format!(
-            "run `meridian key alias {id} {alias} --all-regions`"
-        ));
-    }
-    steps.join(", and ")
+    Ok(())
+}
+
+fn key_id(text: &str) -> Result<String, &'static str> {
+    let id = text.parse::<KeyId>().map_err(|_| "expected a key ID")?;
+    Ok(id.to_string())
+}
+
+fn new_key_id(multi_region: bool) -> String {
+    let mut random = [0; 16];
+    OsEntropy.fill(&mut random);
+    KeyId::from_random(random, multi_region).to_string()
 }
 
 /// Refuses what AWS would refuse halfway through.
@@ -179,40 +255,41 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes the key; the replicas are listed already, and still to be made.
-async fn create(cluster: &Cluster, args: &CreateArgs) -> anyhow::Result<Located> {
-    let regions = choose(cluster.regions().await?, args)?;
-    let multi_region = args.multi_region || !args.replicate_to.is_empty();
+/// Creates the primary key, and returns its ID.
+async fn create(key: &Located, args: &CreateArgs) -> anyhow::Result<String> {
     let request = CreateKeyRequest {
         origin: Some(args.origin.as_str().to_owned()),
-        multi_region: Some(multi_region),
+        multi_region: Some(key.multi_region),
+        tags: vec![Tag {
+            tag_key: Some(KEY_ID_TAG.to_owned()),
+            tag_value: Some(key.key_id.clone()),
+        }],
         key_spec: args.spec.clone(),
         key_usage: args.usage.clone(),
         description: args.description.clone(),
         ..Default::default()
     };
-    let made = regions[0].create_key(request).await?.key_metadata;
-    let key_id = made.and_then(|made| made.key_id).unwrap_or_default();
-    Ok(Located {
-        key_id,
-        origin: args.origin.as_str().to_owned(),
-        multi_region,
-        regions,
-    })
+    let send = async |region: &Region| match region.create_key(request.clone()).await {
+        Ok(response) => Ok(response
+            .key_metadata
+            .and_then(|it| it.key_id)
+            .unwrap_or_default()),
+        // Only an earlier attempt can have used this ID.
+        Err(failed) if failed.is("AlreadyExistsException") => Ok(key.key_id.clone()),
+        Err(failed) => Err(failed),
+    };
+    let find_result = async || {
+        Ok(key_state::find(key.primary(), &key.key_id)
+            .await?
+            .map(|it| it.key_id))
+    };
+    activity::set("creating the key");
+    Ok(retry::at_most_once(key.primary(), send, find_result).await?)
 }
 
 /// The region of the key, then those of its replicas, in the order of `key show`.
 fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>> {
-    let find = |name: &String| {
-        let region = served.iter().find(|region| region.name() == name);
-        region.cloned().ok_or_else(|| {
-            let names: Vec<&str> = served.iter().map(Region::name).collect();
-            advice(
-                format!("the cluster has no region {name}"),
-                format!("its regions are {}", names.join(", ")),
-            )
-        })
-    };
+    let find = |name: &String| served_region(&served, name);
     let mut chosen = match &args.region {
         Some(name) => vec![find(name)?],
         None => served.iter().take(1).cloned().collect(),
@@ -230,14 +307,17 @@ fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>>
 }
 
 /// Names the key in each of its regions: aliases are not shared by regions.
-async fn name(key: &Located, alias: &str) -> anyhow::Result<()> {
-    let alias = alias_name(alias);
+async fn create_alias(key: &Located, alias: &str, is_resumed: bool) -> anyhow::Result<()> {
+    let request = Request::CreateAlias(CreateAliasRequest {
+        alias_name: Some(alias.to_owned()),
+        target_key_id: Some(key.key_id.clone()),
+    });
     for region in &key.regions {
-        let request = CreateAliasRequest {
-            alias_name: Some(alias.clone()),
-            target_key_id: Some(key.key_id.clone()),
-        };
-        region.create_alias(request).await?;
+        activity::set(format!("creating {alias} in {}", region.name()));
+        let exists = async || key_state::has_alias(region, &key.key_id, alias).await;
+        if !(is_resumed && exists().await?) {
+            retry::write(region, &request, exists).await?;
+        }
     }
     Ok(())
 }

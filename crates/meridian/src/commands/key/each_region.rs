@@ -2,20 +2,25 @@
 //! so that each of them has to be told.
 
 use clap::{Args, Subcommand};
+use futures::StreamExt;
 use futures::future::join_all;
+use futures::stream::FuturesUnordered;
 use meridian_kms::Request;
 use meridian_proto::v1::*;
 
 use super::KeyRef;
+use super::resume::Resume;
 use super::show::first_look;
 use super::spread::Spread;
+use super::timeout::TimeoutArgs;
+use crate::call_failed::CallFailed;
 use crate::client::{Cluster, Region};
 use crate::console::{Console, bad};
 use crate::failure::advice;
 use crate::flags::whole;
-use crate::key_set::short;
-use crate::locate::{Located, alias_name, describe};
-use crate::report;
+use crate::key_set::{TRANSIENT_STATES, material, short};
+use crate::locate::{Located, alias_name};
+use crate::{key_state, report, retry};
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -61,6 +66,8 @@ pub struct Target {
     key: KeyRef,
     #[command(flatten)]
     regions: Regions,
+    #[command(flatten)]
+    pub wait: TimeoutArgs,
 }
 
 #[derive(Args)]
@@ -75,8 +82,13 @@ struct Regions {
 }
 
 /// Calls all the regions, also if one of them refuses.
-pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyhow::Result<()> {
-    let Target { key, regions } = command.target();
+pub async fn run(
+    cluster: &Cluster,
+    console: Console,
+    command: Command,
+    resume: &Resume,
+) -> anyhow::Result<()> {
+    let Target { key, regions, .. } = command.target();
     let key = key.locate(cluster).await?;
     let mut regions = match regions.all_regions {
         true => key.regions.clone(),
@@ -87,16 +99,43 @@ pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyho
     }
     let (request, done) = command.request(cluster, &key).await?;
     let spread = Spread::steps(console, &key);
-    // The primary comes last: replicas forget pending material that it has deleted.
-    regions.sort_by_key(|it| it.name() == key.primary().name());
+    let send = async |region: &Region| {
+        spread
+            .wait_while(cluster, region, command.blocking_states())
+            .await?;
+        retry::write(region, &request, async || {
+            is_applied(&request, region, &key.key_id).await
+        })
+        .await
+    };
+    // Replicas forget pending material that the primary has deleted, so it comes last. Otherwise,
+    // a region that is down must not delay the others.
+    let is_last = |it: &&Region| {
+        matches!(command, Command::DeleteMaterial { .. }) && it.name() == key.primary().name()
+    };
+    let (last, first): (Vec<&Region>, Vec<&Region>) = regions.iter().partition(is_last);
+    let mut remaining: Vec<&str> = regions.iter().map(Region::name).collect();
     let mut failure = None;
-    for region in &regions {
-        match region.call(&request).await {
-            Ok(_) => spread.step(region.name(), &done),
-            Err(failed) if regions.len() == 1 => return Err(failed.into()),
-            Err(failed) => {
-                spread.step(region.name(), &format!("{} {failed}", bad("failed:")));
-                failure.get_or_insert(failed);
+    for group in [first, last] {
+        let results = group
+            .into_iter()
+            .map(async |it| (it.name(), send(it).await));
+        let mut results: FuturesUnordered<_> = results.collect();
+        while let Some((region, result)) = results.next().await {
+            match result {
+                Ok(()) => {
+                    spread.step(region, &done);
+                    remaining.retain(|it| *it != region);
+                }
+                Err(failed) if regions.len() == 1 => return Err(failed.into()),
+                Err(failed) => {
+                    spread.step(region, &format!("{} {failed}", bad("failed:")));
+                    failure.get_or_insert(failed);
+                }
+            }
+            if !remaining.is_empty() {
+                resume.set_switch("--all-regions", false);
+                resume.set_option("--region", remaining.join(","));
             }
         }
     }
@@ -110,8 +149,38 @@ pub async fn run(cluster: &Cluster, console: Console, command: Command) -> anyho
     Ok(())
 }
 
+/// Whether the region shows the effect of a request whose response was lost.
+async fn is_applied(request: &Request, region: &Region, key_id: &str) -> Result<bool, CallFailed> {
+    let has_alias = async |alias: &Option<String>| {
+        key_state::has_alias(region, key_id, alias.as_deref().unwrap_or_default()).await
+    };
+    let state = key_state::get(region, key_id).await?;
+    Ok(match request {
+        Request::EnableKey(_) => state.key_state == "Enabled",
+        Request::DisableKey(_) => state.key_state == "Disabled",
+        Request::ScheduleKeyDeletion(_) => key_state::is_pending_deletion(&state),
+        Request::CancelKeyDeletion(_) => !key_state::is_pending_deletion(&state),
+        Request::DeleteImportedKeyMaterial(it) => {
+            let material = material(&state, it.key_material_id.as_deref().unwrap_or_default());
+            material.is_none_or(|it| it.import_state.as_deref() == Some("PENDING_IMPORT"))
+        }
+        Request::CreateAlias(it) => has_alias(&it.alias_name).await?,
+        Request::DeleteAlias(it) => !has_alias(&it.alias_name).await?,
+        _ => false,
+    })
+}
+
 impl Command {
-    fn target(&self) -> &Target {
+    /// The transient key states in which KMS rejects the request.
+    fn blocking_states(&self) -> &'static [&'static str] {
+        match self {
+            Self::Enable(_) | Self::Disable(_) | Self::DeleteMaterial { .. } => &TRANSIENT_STATES,
+            Self::Delete { .. } => &["Updating"],
+            Self::CancelDeletion(_) | Self::Alias(_) | Self::DeleteAlias(_) => &[],
+        }
+    }
+
+    pub fn target(&self) -> &Target {
         match self {
             Self::Enable(target)
             | Self::Disable(target)
@@ -179,12 +248,11 @@ async fn with_alias(
     regions: Vec<Region>,
     alias: &str,
 ) -> anyhow::Result<Vec<Region>> {
-    let answers = join_all(regions.iter().map(|region| describe(region, alias))).await;
+    let answers = join_all(regions.iter().map(|region| key_state::find(region, alias))).await;
     let mut found = Vec::new();
     for (region, answer) in regions.into_iter().zip(answers) {
-        let named = match answer {
-            Err(failed) if failed.is("NotFoundException") => continue,
-            answer => answer?.key_id.unwrap_or_default(),
+        let Some(named) = answer?.map(|it| it.key_id) else {
+            continue;
         };
         if named != key.key_id {
             return Err(advice(

@@ -1,6 +1,6 @@
 //! `meridian key import`: one material into the regions of a key, primary first.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
@@ -9,19 +9,20 @@ use meridian_proto::v1::GetClockRequest;
 use prost_types::Timestamp;
 use serde_json::json;
 
+use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
+use super::new_material::{self, ResumeArgs, discard_if_incomplete, explain_pending};
+use super::resume::Resume;
 use super::show::first_look;
-use super::spread::{self, Spread};
-use super::wait::{Resume, WaitArgs, file_of};
+use super::spread::Spread;
+use super::timeout::TimeoutArgs;
 use super::{KeyRef, again};
 use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
 use crate::import::Import;
-use crate::key_set::{CURRENT, NON_CURRENT, short};
+use crate::key_set::{CURRENT, KeySet, NON_CURRENT, is_imported, short};
 use crate::material::MaterialSource;
 use crate::report;
-use crate::shell::CommandLine;
-use crate::span;
 
 #[derive(Args)]
 #[command(
@@ -51,7 +52,7 @@ pub struct ImportArgs {
     /// Key material is missing in a region if it has expired, was deleted, or was never imported
     /// there. The command tries each file in turn, so `meridian logs` shows an
     /// IncorrectKeyMaterialException for each file that does not match.
-    #[arg(long, visible_alias = "missing", conflicts_with_all = ["random", "description"])]
+    #[arg(long, visible_alias = "missing", conflicts_with_all = ["random", "description", "resume_after"])]
     again: bool,
     #[command(flatten)]
     expiry: ExpiryArgs,
@@ -59,7 +60,9 @@ pub struct ImportArgs {
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
     #[command(flatten)]
-    pub wait: WaitArgs,
+    resume: ResumeArgs,
+    #[command(flatten)]
+    pub wait: TimeoutArgs,
 }
 
 /// When the regions forget the bytes: never unless one of these says so.
@@ -96,17 +99,6 @@ impl ImportArgs {
             _ => Ok(sources),
         }
     }
-
-    /// The same import, with the key material from a file.
-    fn command(&self, file: &Path) -> String {
-        let mut line = CommandLine::new(&format!("meridian key import {}", self.key.words()));
-        line.option("--material", [file]);
-        line.switch("--all-regions", self.all_regions);
-        line.option("--region", &self.region);
-        self.expiry.add_to(&mut line);
-        line.option("--description", &self.description);
-        line.finish(&[])
-    }
 }
 
 pub async fn run(
@@ -118,7 +110,7 @@ pub async fn run(
     let sources = args.sources()?;
     let materials: anyhow::Result<Vec<_>> = sources.iter().map(MaterialSource::take).collect();
     let materials = materials?;
-    let key = args.key.locate(cluster).await?;
+    let mut key = args.key.locate(cluster).await?;
     let valid_to = args.expiry.moment(cluster).await?;
     if args.again {
         return again::run(cluster, console, &key, &materials, valid_to).await;
@@ -129,6 +121,21 @@ pub async fn run(
             "pass one file, or use --again to reimport what is missing",
         ));
     };
+    // A replica can import while the primary is down.
+    let has_primary = args.all_regions || args.region.iter().any(|it| it == key.primary().name());
+    let is_random = sources[0] == MaterialSource::Random;
+    let mut added = None;
+    if has_primary {
+        let primary = ready_primary(cluster, console, &mut key).await?;
+        added = args
+            .resume
+            .added(&primary)?
+            .map(|it| it.key_material_id.clone());
+        // Importing a file again is harmless.
+        if is_random && args.save.is_none() {
+            args.resume.record(&primary, true, resume);
+        }
+    }
     let regions = match args.all_regions {
         true => key.regions.clone(),
         false => key.choose(&args.region)?,
@@ -136,18 +143,43 @@ pub async fn run(
     let import = Import {
         key_id: &key.key_id,
         material,
-        is_random: sources[0] == MaterialSource::Random,
+        is_random,
         key_material_id: None,
         valid_to,
         description: args.description.clone(),
     };
-    spread::keep(material, args.save.as_deref(), console)?;
-    let file = file_of(&sources[0], args.save.as_deref());
-    resume.import(&args.key.words(), file.map(|it| args.command(it)));
     let mut watch = first_look(cluster, &key).await?;
     let spread = Spread::steps(console, &key);
-    let id = spread.import(&import, &regions, &mut watch).await?;
-    spread.look_around(&id, &mut watch).await?;
+    let (id, imported_into) = match added.filter(|_| is_random) {
+        Some(id) if !discard_if_incomplete(&spread, &regions, &id).await? => (id, &[][..]),
+        _ => {
+            new_material::save(
+                material,
+                args.save.as_deref(),
+                "--material",
+                console,
+                resume,
+            )?;
+            match spread.import(&import, &regions, &mut watch).await {
+                Ok(id) => (id, &regions[..]),
+                Err(error) => {
+                    let set = watch.with_faults().await;
+                    return Err(explain_pending(error, &key, &args.key.words(), set));
+                }
+            }
+        }
+    };
+    resume.note.take();
+    let is_replicated = |set: &KeySet| {
+        let mut targets = imported_into.iter().filter_map(|it| set.at(it.name()));
+        let mut reachable = key.regions.iter().filter(|it| set.at(it.name()).is_some());
+        targets.all(|it| is_imported(it, &id))
+            && reachable.all(|it| set.material(it.name(), &id).is_some())
+            && spread.no_acknowledgement_is_due(set, &id)
+    };
+    spread
+        .wait_unless_blocked(WAITING_FOR_ACKNOWLEDGEMENTS, is_replicated, &mut watch)
+        .await?;
     let set = watch.with_faults().await;
     console.say("");
     let material = set.material(key.primary().name(), &id);
@@ -166,12 +198,6 @@ pub async fn run(
 }
 
 impl ExpiryArgs {
-    pub fn add_to(&self, line: &mut CommandLine) {
-        let time = self.valid_to.map(humantime::format_rfc3339);
-        line.option("--valid-to", time.map(|it| it.to_string()));
-        line.option("--expires-in", self.expires_in.map(span::show));
-    }
-
     /// The moment of expiry, by the clock of the cluster, which may run ahead.
     pub async fn moment(&self, cluster: &Cluster) -> anyhow::Result<Option<Timestamp>> {
         if let Some(span) = self.expires_in {
@@ -181,7 +207,12 @@ impl ExpiryArgs {
             let latest = latest.max_by_key(|now| (now.seconds, now.nanos));
             let now = match latest {
                 Some(now) => SystemTime::try_from(now).context("reading the cluster's time")?,
-                None => SystemTime::now(),
+                // GetClock fails while any region is down.
+                None => {
+                    let regions = cluster.status().await?;
+                    let offset = regions.iter().map(|it| it.clock_offset_ms).max();
+                    SystemTime::now() + Duration::from_millis(offset.unwrap_or_default())
+                }
             };
             return Ok(Some(Timestamp::from(now + span)));
         }

@@ -5,15 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::join_all;
 use futures::{StreamExt, TryStreamExt, stream};
 use meridian_proto::v1::{
-    DescribeKeyRequest, KeyMetadata, ListAliasesRequest, ListAliasesResponse, ListKeysRequest,
+    KeyMetadata, KeySetState, ListAliasesRequest, ListAliasesResponse, ListKeysRequest,
     ListKeysResponse,
 };
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::call_failed::CallFailed;
 use crate::client::{Cluster, Region};
 use crate::console::Console;
+use crate::key_set::{PENDING_IMPORT_AND_ROTATION, pending};
 use crate::table::Table;
+use crate::{key_state, retry};
 
 /// How many keys of a region are asked for at a time.
 const CALLS_AT_ONCE: usize = 32;
@@ -27,6 +30,37 @@ struct ListedKey {
     aliases: BTreeSet<String>,
     /// The primary first.
     regions: Vec<KeyInRegion>,
+    blocked_rotation: Option<BlockedRotation>,
+}
+
+/// Pending key material that lacks the acknowledgement of some regions.
+#[derive(Serialize)]
+struct BlockedRotation {
+    key_material_id: String,
+    key_material_state: String,
+    waits_for_regions: Vec<String>,
+}
+
+impl BlockedRotation {
+    fn of(primary: &KeySetState) -> Option<Self> {
+        let material = pending(primary).filter(|_| primary.role == "PRIMARY")?;
+        let id = &material.key_material_id;
+        let regions: Vec<String> = match material.key_material_state.as_str() {
+            PENDING_IMPORT_AND_ROTATION => {
+                let lacking = primary
+                    .members
+                    .iter()
+                    .filter(|it| !it.held_key_material_ids.contains(id));
+                lacking.map(|it| it.region.clone()).collect()
+            }
+            _ => primary.rotation.as_ref()?.waiting_for_regions.clone(),
+        };
+        (!regions.is_empty()).then(|| Self {
+            key_material_id: id.clone(),
+            key_material_state: material.key_material_state.clone(),
+            waits_for_regions: regions,
+        })
+    }
 }
 
 struct KeyInRegion {
@@ -37,7 +71,7 @@ struct KeyInRegion {
 
 /// What a region tells of its keys.
 struct Told {
-    keys: Vec<KeyMetadata>,
+    keys: Vec<(KeyMetadata, Option<BlockedRotation>)>,
     /// By key ID.
     aliases: Vec<(String, String)>,
 }
@@ -69,10 +103,14 @@ pub async fn run(cluster: &Cluster, console: Console) -> anyhow::Result<()> {
 }
 
 async fn ask(region: &Region) -> Result<Told, CallFailed> {
-    let ids = key_ids(region).await?;
+    // A region that is down is left out soon, but one that throttles is waited for.
+    let ids = match key_ids(&region.with_retry_timeout(retry::OPTIONAL_REGION_TIMEOUT)).await {
+        Err(failed) if failed.is_retryable() && !failed.is_unanswered() => key_ids(region).await?,
+        ids => ids?,
+    };
     let described = stream::iter(ids).map(|id| describe(region, id));
     let described = described.buffered(CALLS_AT_ONCE);
-    let keys: Vec<Option<KeyMetadata>> = described.try_collect().await?;
+    let keys: Vec<Option<_>> = described.try_collect().await?;
     Ok(Told {
         keys: keys.into_iter().flatten().collect(),
         aliases: aliases(region).await?,
@@ -89,7 +127,7 @@ async fn key_ids(region: &Region) -> Result<Vec<String>, CallFailed> {
         };
         let ListKeysResponse {
             keys, next_marker, ..
-        } = region.list_keys(request).await?;
+        } = retry::idempotent(region, async |it| it.list_keys(request.clone()).await).await?;
         ids.extend(keys.into_iter().filter_map(|key| key.key_id));
         if next_marker.is_none() {
             return Ok(ids);
@@ -111,7 +149,7 @@ pub async fn aliases(region: &Region) -> Result<Vec<(String, String)>, CallFaile
             aliases,
             next_marker,
             ..
-        } = region.list_aliases(request).await?;
+        } = retry::idempotent(region, async |it| it.list_aliases(request.clone()).await).await?;
         let named = aliases.into_iter();
         found.extend(named.filter_map(|alias| Some((alias.target_key_id?, alias.alias_name?))));
         if next_marker.is_none() {
@@ -122,26 +160,33 @@ pub async fn aliases(region: &Region) -> Result<Vec<(String, String)>, CallFaile
 }
 
 /// Nothing if the key was deleted after the region had listed it.
-async fn describe(region: &Region, key_id: String) -> Result<Option<KeyMetadata>, CallFailed> {
-    let request = DescribeKeyRequest {
-        key_id: Some(key_id),
-        ..Default::default()
+async fn describe(
+    region: &Region,
+    key_id: String,
+) -> Result<Option<(KeyMetadata, Option<BlockedRotation>)>, CallFailed> {
+    let mut key = match key_state::describe(region, &key_id).await {
+        Err(failed) if failed.is("NotFoundException") => return Ok(None),
+        key => key?,
     };
-    match region.describe_key(request).await {
-        Ok(answer) => Ok(answer.key_metadata.map(|boxed| *boxed)),
-        Err(failed) if failed.is("NotFoundException") => Ok(None),
-        Err(failed) => Err(failed),
+    if key.multi_region != Some(true) {
+        return Ok(Some((key, None)));
     }
+    Ok(key_state::find(region, &key_id).await?.map(|state| {
+        let blocked = BlockedRotation::of(&state);
+        key.key_state = Some(state.key_state);
+        (key, blocked)
+    }))
 }
 
 /// One entry for all keys with the same ID; those with an alias come first.
 fn merge(told: Vec<(&str, Told)>) -> Vec<ListedKey> {
     let mut keys: BTreeMap<String, ListedKey> = BTreeMap::new();
     for (region, told) in told {
-        for key in told.keys {
+        for (key, blocked) in told.keys {
             let key_id = key.key_id.unwrap_or_default();
             let listed = keys.entry(key_id.clone()).or_default();
             listed.key_id = key_id;
+            listed.blocked_rotation = listed.blocked_rotation.take().or(blocked);
             listed.origin = key.origin.unwrap_or_default();
             listed.multi_region = key.multi_region.unwrap_or_default();
             let role = key.multi_region_configuration;
@@ -180,7 +225,10 @@ impl ListedKey {
         let first = self.regions.first().map_or("", |it| &it.key_state);
         let others = self.regions.iter().filter(|it| it.key_state != first);
         let others = others.map(|it| format!(", {} in {}", it.key_state, it.region));
-        first.to_owned() + &others.collect::<String>()
+        let blocked = self.blocked_rotation.iter();
+        let blocked =
+            blocked.map(|it| format!("; rotation waits for {}", it.waits_for_regions.join(", ")));
+        first.to_owned() + &others.chain(blocked).collect::<String>()
     }
 }
 
@@ -201,14 +249,18 @@ fn document(key: &ListedKey) -> Value {
     let regions = key.regions.iter();
     let primary = regions.clone().find(|it| it.is_primary);
     let regions = regions.map(|it| json!({"region": it.region, "key_state": it.key_state}));
-    json!({
+    let mut document = json!({
         "key_id": key.key_id,
         "aliases": key.aliases,
         "origin": key.origin,
         "multi_region": key.multi_region,
         "primary_region": primary.map(|it| &it.region),
         "regions": regions.collect::<Vec<_>>(),
-    })
+    });
+    if let Some(blocked) = &key.blocked_rotation {
+        document["blocked_rotation"] = json!(blocked);
+    }
+    document
 }
 
 #[cfg(test)]
@@ -232,7 +284,7 @@ mod tests {
     fn told(keys: Vec<KeyMetadata>, aliases: &[(&str, &str)]) -> Told {
         let owned = |(id, alias): &(&str, &str)| ((*id).to_owned(), (*alias).to_owned());
         Told {
-            keys,
+            keys: keys.into_iter().map(|it| (it, None)).collect(),
             aliases: aliases.iter().map(owned).collect(),
         }
     }

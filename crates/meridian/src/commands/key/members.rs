@@ -6,15 +6,16 @@ use meridian_kms::Request;
 use meridian_proto::v1::{KeySetState, UpdatePrimaryRegionRequest};
 
 use super::KeyRef;
+use super::conditions::ready_primary;
+use super::resume::Resume;
 use super::spread::Spread;
-use super::wait::{Resume, WaitArgs};
-use crate::activity;
+use super::timeout::TimeoutArgs;
 use crate::client::Cluster;
 use crate::console::Console;
-use crate::key_set::KeySet;
+use crate::key_set::{KeySet, TRANSIENT_STATES};
 use crate::locate::Located;
-use crate::report;
-use crate::watch::{Watch, WatchUpdate};
+use crate::watch::Watch;
+use crate::{activity, key_state, report, retry};
 
 #[derive(Args)]
 pub struct ReplicateArgs {
@@ -29,8 +30,11 @@ pub struct ReplicateArgs {
         required = true
     )]
     to: Vec<String>,
+    /// Resume an interrupted command: accept replica keys that exist already
+    #[arg(long)]
+    resume: bool,
     #[command(flatten)]
-    pub wait: WaitArgs,
+    pub wait: TimeoutArgs,
 }
 
 #[derive(Args)]
@@ -41,7 +45,7 @@ pub struct MoveArgs {
     #[arg(long, value_name = "REGION")]
     to: String,
     #[command(flatten)]
-    pub wait: WaitArgs,
+    pub wait: TimeoutArgs,
 }
 
 pub async fn replicate(
@@ -51,13 +55,16 @@ pub async fn replicate(
     resume: &Resume,
 ) -> anyhow::Result<()> {
     let mut key = args.key.locate(cluster).await?;
+    ready_primary(cluster, console, &mut key).await?;
     let before = key.regions.len();
     for name in &args.to {
-        key.regions.push(cluster.region(name)?);
+        if !(args.resume && key.region_names()[1..].contains(name)) {
+            key.regions.push(cluster.region(name)?);
+        }
     }
+    resume.set_switch("--resume", true);
     let spread = Spread::steps(console, &key);
     spread.replicate(&key.regions[before..]).await?;
-    resume.by_itself(&args.key.words());
     key.regions[1..].sort_by(|a, b| a.name().cmp(b.name()));
     show_once(cluster, console, &key, |it| it.key_state != "Creating").await
 }
@@ -66,15 +73,24 @@ pub async fn move_primary(
     cluster: &Cluster,
     console: Console,
     args: MoveArgs,
-    resume: &Resume,
 ) -> anyhow::Result<()> {
     let mut key = args.key.locate(cluster).await?;
+    ready_primary(cluster, console, &mut key).await?;
+    if let Some(target) = key.regions.iter().find(|it| it.name() == args.to) {
+        Spread::steps(console, &key)
+            .wait_while(cluster, target, &TRANSIENT_STATES)
+            .await?;
+    }
     let request = Request::UpdatePrimaryRegion(UpdatePrimaryRegionRequest {
         key_id: Some(key.key_id.clone()),
         primary_region: Some(args.to.clone()),
     });
-    key.primary().call(&request).await?;
-    resume.by_itself(&args.key.words());
+    let is_applied = async || {
+        let state = key_state::get(key.primary(), &key.key_id).await?;
+        Ok(state.handing_over_to.unwrap_or(state.primary_region) == args.to)
+    };
+    activity::set("changing the primary region");
+    retry::write(key.primary(), &request, is_applied).await?;
     let begun = format!("changing the primary region to {}", args.to);
     Spread::steps(console, &key).step(key.primary().name(), &begun);
     key.regions
@@ -90,20 +106,12 @@ async fn show_once(
     key: &Located,
     is_done: impl Fn(&KeySetState) -> bool,
 ) -> anyhow::Result<()> {
-    let late = |set: &KeySet| {
-        let mut names = key.region_names();
-        names.retain(|name| !set.at(name).is_some_and(&is_done));
-        names
-    };
     let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
-    let tell = |seen: WatchUpdate<'_>| {
-        if let WatchUpdate::Quiet(set) = seen {
-            let late = late(set).join(", ");
-            Spread::steps(console, key).tell_waiting(&format!("waiting for {late}"), set);
-        }
-    };
-    activity::set("waiting for the change to reach every region");
-    watch.until(|set| late(set).is_empty(), tell).await?;
+    let is_done = |set: &KeySet, region: &str| set.at(region).is_some_and(&is_done);
+    let spread = Spread::steps(console, key);
+    spread
+        .wait_in(&key.region_names(), "the key is ready", is_done, &mut watch)
+        .await?;
     console.say("");
     report::print(console, key, watch.with_faults().await);
     Ok(())

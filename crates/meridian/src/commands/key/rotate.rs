@@ -1,28 +1,32 @@
 //! `meridian key rotate`: import everywhere, wait, rotate at the primary, wait.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
-use meridian_proto::v1::RotateKeyOnDemandRequest;
-use serde_json::json;
+use meridian_kms::Request;
+use meridian_proto::v1::{KeySetState, RotateKeyOnDemandRequest};
 
 use super::KeyRef;
+use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
 use super::import::ExpiryArgs;
+use super::new_material::{self, ResumeArgs, discard_if_incomplete, explain_pending};
+use super::resume::Resume;
 use super::show::first_look;
-use super::spread::{self, Spread};
-use super::wait::{Resume, WaitArgs, file_of};
-use crate::activity;
+use super::spread::Spread;
+use super::timeout::TimeoutArgs;
 use crate::call_failed::CallFailed;
 use crate::client::Cluster;
 use crate::console::{Console, good};
-use crate::failure::{self, EndWith, advice};
+use crate::failure::advice;
 use crate::import::Import;
-use crate::key_set::{CURRENT, KeySet, NON_CURRENT, PENDING_ROTATION, short};
+use crate::key_set::{
+    CURRENT, KeySet, NON_CURRENT, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, pending,
+    short,
+};
 use crate::locate::Located;
 use crate::material::MaterialSource;
-use crate::report;
-use crate::shell::CommandLine;
-use crate::watch::{Watch, WatchUpdate};
+use crate::watch::Watch;
+use crate::{activity, key_state, report, retry};
 
 #[derive(Args)]
 pub struct RotateArgs {
@@ -46,18 +50,9 @@ pub struct RotateArgs {
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
-    pub wait: WaitArgs,
-}
-
-impl RotateArgs {
-    /// The same rotation, with the key material from a file.
-    fn command(&self, file: &Path) -> String {
-        let mut line = CommandLine::new(&format!("meridian key rotate {}", self.key.words()));
-        line.option("--new-material", [file]);
-        self.expiry.add_to(&mut line);
-        line.option("--description", &self.description);
-        line.finish(&[])
-    }
+    resume: ResumeArgs,
+    #[command(flatten)]
+    pub wait: TimeoutArgs,
 }
 
 pub async fn run(
@@ -66,8 +61,7 @@ pub async fn run(
     args: RotateArgs,
     resume: &Resume,
 ) -> anyhow::Result<()> {
-    let name = args.key.words();
-    let key = args.key.locate(cluster).await?;
+    let mut key = args.key.locate(cluster).await?;
     if args.new_material.is_some() && key.origin != "EXTERNAL" {
         return Err(advice(
             format!(
@@ -77,57 +71,21 @@ pub async fn run(
             "remove --new-material; the rotation generates new key material",
         ));
     }
+    let primary = ready_primary(cluster, console, &mut key).await?;
     let mut watch = first_look(cluster, &key).await?;
     let spread = Spread {
         console,
         key: &key,
         show_changes: args.watch,
     };
-    let target = match &args.new_material {
-        Some(source) => {
-            let material = source.take()?;
-            let import = Import {
-                key_id: &key.key_id,
-                material: &material,
-                is_random: *source == MaterialSource::Random,
-                key_material_id: None,
-                valid_to: args.expiry.moment(cluster).await?,
-                description: args.description.clone(),
-            };
-            spread::keep(&material, args.save.as_deref(), console)?;
-            let file = file_of(source, args.save.as_deref());
-            resume.import(&name, file.map(|it| args.command(it)));
-            Some(spread.import(&import, &key.regions, &mut watch).await?)
-        }
-        None => pending(&key, watch.set()),
-    };
-    if let Some(id) = &target {
-        if watch.set().all_show(&key.region_names(), id, CURRENT) {
-            console.say(format!(
-                "{} is already current, so there is nothing to rotate",
-                short(id)
-            ));
-            console.document(&report::document(&key, watch.set()));
-            return Ok(());
-        }
-        if watch
-            .set()
-            .all_show(&key.region_names()[..1], id, NON_CURRENT)
-        {
-            return Err(advice(
-                format!(
-                    "{} is old key material, and a key cannot rotate back to it",
-                    short(id)
-                ),
-                "use new key material, such as --new-material random",
-            ));
-        }
-        if args.new_material.is_some() {
-            resume.set(format!("resume with `meridian key rotate {name}`"));
-            ready(&key, id, &spread, &mut watch).await?;
-        }
+    if let Err(error) = rotate(&args, &primary, &spread, &mut watch, resume).await {
+        return Err(explain_pending(
+            error,
+            &key,
+            &args.key.words(),
+            watch.with_faults().await,
+        ));
     }
-    rotate(&name, target, &spread, &mut watch, resume).await?;
     let document = report::document(&key, watch.set());
     match args.watch {
         true => console.event(&document),
@@ -136,116 +94,147 @@ pub async fn run(
     Ok(())
 }
 
-/// The material that the primary would rotate to.
-fn pending(key: &Located, set: &KeySet) -> Option<String> {
-    let primary = set.at(key.primary().name())?;
-    let mut materials = primary.materials.iter();
-    let pending = materials.find(|material| material.key_material_state == PENDING_ROTATION);
-    pending.map(|material| material.key_material_id.clone())
-}
-
-/// Waits until the primary knows that every region holds the material.
-async fn ready(
-    key: &Located,
-    id: &str,
-    spread: &Spread<'_>,
-    watch: &mut Watch,
-) -> anyhow::Result<()> {
-    let primary = [key.primary().name().to_owned()];
-    let what = "waiting for every region to confirm the import";
-    activity::set(what);
-    watch
-        .until(
-            |set| {
-                set.all_show(&primary, id, PENDING_ROTATION) || set.all_show(&primary, id, CURRENT)
-            },
-            |seen| match seen {
-                WatchUpdate::Change(_) => spread.show(&seen),
-                WatchUpdate::Quiet(set) => spread.tell_waiting(what, set),
-            },
-        )
-        .await?;
-    let console = spread.console;
-    console.say(format!(
-        "every region has imported {}: {PENDING_ROTATION}",
-        short(id)
-    ));
-    Ok(())
-}
-
-/// Rotates at the primary and waits until all regions have switched.
+/// `primary` is the state before the command's first write.
 async fn rotate(
-    name: &str,
-    target: Option<String>,
+    args: &RotateArgs,
+    primary: &KeySetState,
     spread: &Spread<'_>,
     watch: &mut Watch,
     resume: &Resume,
 ) -> anyhow::Result<()> {
     let (console, key) = (spread.console, spread.key);
-    let names = key.region_names();
-    let before = watch
-        .set()
-        .at(&names[0])
-        .and_then(|state| state.current_key_material_id.clone());
-    let request = RotateKeyOnDemandRequest {
-        key_id: Some(key.key_id.clone()),
-    };
-    if let Err(failed) = key.primary().rotate_key_on_demand(request).await {
-        return Err(explain(failed, key, name, watch, console).await);
+    let added = args.resume.added(primary)?;
+    if added.is_some() && added != pending(primary) {
+        // The primary has finished the interrupted rotation.
+        return wait_for_rotation(None, spread, watch).await;
     }
-    resume.by_itself(name);
-    console.say(format!("{}  rotation accepted", names[0]));
-    let what = "waiting for the rotation to finish in every region";
-    activity::set(what);
-    let done = |set: &KeySet| match (&target, set.settled_material(&names)) {
-        (Some(target), Some(current)) => *target == current,
-        (None, Some(current)) => before.as_ref() != Some(&current),
-        (_, None) => false,
+    let is_random = args.new_material == Some(MaterialSource::Random);
+    args.resume.record(primary, is_random, resume);
+    let mut old = primary.current_key_material_id.as_ref();
+    if let Some(source) = &args.new_material {
+        let id = match added.filter(|_| is_random).map(|it| &it.key_material_id) {
+            Some(id) if !discard_if_incomplete(spread, &key.regions, id).await? => id.clone(),
+            _ => import(args, source, spread, watch, resume).await?,
+        };
+        resume.note.take();
+        // A key's first material is current at once.
+        let state = material(primary, &id).map(|it| it.key_material_state.as_str());
+        if state == Some(CURRENT) || primary.materials.is_empty() {
+            let is_current =
+                |set: &KeySet, region: &str| set.all_show(&[region.to_owned()], &id, CURRENT);
+            spread
+                .wait_in(
+                    &key.region_names(),
+                    "the key material is current",
+                    is_current,
+                    watch,
+                )
+                .await?;
+            console.say(format!(
+                "{} is already current, so there is nothing to rotate",
+                short(&id)
+            ));
+            return Ok(());
+        }
+        if state == Some(NON_CURRENT) {
+            return Err(advice(
+                format!(
+                    "{} is old key material, and a key cannot rotate back to it",
+                    short(&id)
+                ),
+                "use new key material, such as --new-material random",
+            ));
+        }
+        // An earlier rotation may have finished since the command began.
+        let mut ids = primary.materials.iter().map(|it| &it.key_material_id);
+        if primary.rotation.is_some() {
+            old = ids.rfind(|it| **it != id);
+        }
+        let is_acknowledged = |set: &KeySet| {
+            let material = set.material(key.primary().name(), &id);
+            material.is_some_and(|it| it.key_material_state != PENDING_IMPORT_AND_ROTATION)
+        };
+        spread
+            .wait(WAITING_FOR_ACKNOWLEDGEMENTS, is_acknowledged, watch)
+            .await?;
+        console.say(format!(
+            "every region has imported {}: {PENDING_ROTATION}",
+            short(&id)
+        ));
+    } else if let Some(pending) = pending(primary) {
+        let is_done =
+            |set: &KeySet| spread.no_acknowledgement_is_due(set, &pending.key_material_id);
+        spread
+            .wait_unless_blocked(WAITING_FOR_ACKNOWLEDGEMENTS, is_done, watch)
+            .await?;
+    }
+    start_rotation(key, old).await?;
+    console.say(format!("{}  rotation accepted", key.primary().name()));
+    wait_for_rotation(old, spread, watch).await
+}
+
+/// Imports into every region, and returns the material's ID.
+async fn import(
+    args: &RotateArgs,
+    source: &MaterialSource,
+    spread: &Spread<'_>,
+    watch: &mut Watch,
+    resume: &Resume,
+) -> anyhow::Result<String> {
+    let material = source.take()?;
+    let import = Import {
+        key_id: &spread.key.key_id,
+        material: &material,
+        is_random: *source == MaterialSource::Random,
+        key_material_id: None,
+        valid_to: args.expiry.moment(watch.cluster()).await?,
+        description: args.description.clone(),
     };
-    watch
-        .until(done, |seen| match seen {
-            WatchUpdate::Change(_) => spread.show(&seen),
-            WatchUpdate::Quiet(set) => spread.tell_waiting(what, set),
-        })
-        .await?;
+    new_material::save(
+        &material,
+        args.save.as_deref(),
+        "--new-material",
+        spread.console,
+        resume,
+    )?;
+    spread.import(&import, &spread.key.regions, watch).await
+}
+
+/// Sends RotateKeyOnDemand, unless a rotation away from the material `old` has started.
+async fn start_rotation(key: &Located, old: Option<&String>) -> Result<(), CallFailed> {
+    activity::set("starting the rotation");
+    let has_started = async || {
+        let state = key_state::get(key.primary(), &key.key_id).await?;
+        Ok(state.rotation.is_some() || state.current_key_material_id.as_ref() != old)
+    };
+    if has_started().await? {
+        return Ok(());
+    }
+    let request = Request::RotateKeyOnDemand(RotateKeyOnDemandRequest {
+        key_id: Some(key.key_id.clone()),
+    });
+    retry::write(key.primary(), &request, has_started).await
+}
+
+/// Waits until all regions have the same current material, and it is not `old`.
+async fn wait_for_rotation(
+    old: Option<&String>,
+    spread: &Spread<'_>,
+    watch: &mut Watch,
+) -> anyhow::Result<()> {
+    let names = spread.key.region_names();
+    let is_done = |set: &KeySet| {
+        set.settled_material(&names)
+            .is_some_and(|it| Some(&it) != old)
+    };
+    let what = "waiting for the rotation to finish in every region";
+    spread.wait(what, is_done, watch).await?;
     let current = watch.set().settled_material(&names).unwrap_or_default();
-    console.say(format!(
+    spread.console.say(format!(
         "{} {} is the current key material in {}",
         good("rotated:"),
         short(&current),
         names.join(", ")
     ));
     Ok(())
-}
-
-/// AWS's refusal blames a missing import even if the primary has only not heard of it. The hint says
-/// which it is.
-async fn explain(
-    failed: CallFailed,
-    key: &Located,
-    name: &str,
-    watch: &mut Watch,
-    console: Console,
-) -> anyhow::Error {
-    if !failed
-        .message
-        .contains("has not been imported for replicas")
-    {
-        return failed.into();
-    }
-    let set = watch.with_faults().await;
-    let status = report::status(key, set);
-    let mut hint = status.sentences.clone();
-    hint.extend(report::how_to_heal(key, set));
-    hint.extend(report::how_to_import(key, set, name));
-    let hint = hint.join(" ");
-    if !console.is_json() {
-        return advice(failed.to_string(), hint);
-    }
-    let mut document = failure::document(&failed.into());
-    document["error"]["hint"] = json!(hint);
-    document["error"]["status"] = json!(status);
-    activity::clear();
-    crate::console::error_document(&document);
-    EndWith(1).into()
 }

@@ -5,11 +5,12 @@ use std::time::Duration;
 use clap::Args;
 
 use super::KeyRef;
+use super::spread::Spread;
 use crate::client::Cluster;
 use crate::console::Console;
 use crate::locate::Located;
-use crate::report;
 use crate::watch::Watch;
+use crate::{activity, report};
 
 /// How long a region may take to tell its state before it counts as silent.
 const SILENT_AFTER: Duration = Duration::from_secs(3);
@@ -18,12 +19,30 @@ const SILENT_AFTER: Duration = Duration::from_secs(3);
 pub struct ShowArgs {
     #[command(flatten)]
     key: KeyRef,
+    /// Then print each state change in each region, until Ctrl-C
+    #[arg(long)]
+    watch: bool,
 }
 
 pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow::Result<()> {
     let key = args.key.locate(cluster).await?;
     let mut watch = first_look(cluster, &key).await?;
-    report::print(console, &key, watch.with_faults().await);
+    let set = watch.with_faults().await;
+    match args.watch && console.is_json() {
+        true => console.event(&report::document(&key, set)),
+        false => report::print(console, &key, set),
+    }
+    if args.watch {
+        activity::clear();
+        let spread = Spread {
+            console,
+            key: &key,
+            show_changes: true,
+        };
+        watch
+            .until(|_| false, |update| spread.show(&update))
+            .await?;
+    }
     Ok(())
 }
 

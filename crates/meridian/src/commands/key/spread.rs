@@ -1,25 +1,17 @@
 //! A key or one of its materials into several regions, with a progress line for each.
 
-use std::path::Path;
-use std::time::Duration;
-
+use meridian_kms::Request;
 use meridian_proto::v1::ReplicateKeyRequest;
 use serde_json::json;
 
-use crate::activity;
 use crate::call_failed::CallFailed;
 use crate::client::Region;
 use crate::console::{Console, bad, good};
-use crate::import::{Import, ImportProgress, ImportType, Imported};
-use crate::key_set::{CURRENT, KeySet, PENDING_ROTATION, short};
+use crate::import::{Import, ImportProgress, ImportType, Imported, is_unknown_material};
+use crate::key_set::{KeySet, TRANSIENT_STATES, pending, short};
 use crate::locate::Located;
-use crate::material::MaterialBytes;
-use crate::report;
 use crate::watch::{RegionChange, Watch, WatchUpdate};
-
-/// How long the news of an import may take to reach the primary before the
-/// command ends without it.
-const NEWS_TRAVEL: Duration = Duration::from_secs(2);
+use crate::{activity, key_state, report, retry};
 
 /// Which key, and how much of what happens to it is shown.
 pub struct Spread<'a> {
@@ -50,7 +42,13 @@ impl<'a> Spread<'a> {
                 replica_region: Some(replica.name().to_owned()),
                 ..Default::default()
             };
-            self.key.primary().replicate_key(request).await?;
+            let primary = self.key.primary();
+            let is_applied = async || {
+                let members = key_state::get(primary, &self.key.key_id).await?.members;
+                Ok(members.iter().any(|it| it.region == replica.name()))
+            };
+            activity::set(format!("replicating the key to {}", replica.name()));
+            retry::write(primary, &Request::ReplicateKey(request), is_applied).await?;
             self.step(replica.name(), "creating the replica key");
         }
         Ok(())
@@ -69,15 +67,43 @@ impl<'a> Spread<'a> {
     ) -> anyhow::Result<String> {
         let primary = self.key.primary();
         let (first, rest) = regions.split_first().expect("a command names a region");
+        let state = self
+            .wait_while(watch.cluster(), first, &TRANSIENT_STATES)
+            .await?;
+        activity::set(format!("importing the key material into {}", first.name()));
         let imported = if first.name() == primary.name() {
-            import.to_primary(primary, watch.set()).await
+            import.to_primary(primary, &state, watch.set()).await
         } else {
-            import.to_replica(first).await
+            self.import_into_replica(import, first, watch).await
         }?;
         self.tell_imported(&imported);
         let id = imported.key_material_id;
         self.import_rest(import, &id, rest, watch).await?;
         Ok(id)
+    }
+
+    /// Imports bytes whose ID is unknown. They may be the primary's pending material, which the
+    /// replica rejects until it has received the ID.
+    async fn import_into_replica(
+        &self,
+        import: &Import<'_>,
+        replica: &Region,
+        watch: &mut Watch,
+    ) -> anyhow::Result<Imported> {
+        let is_in_sync = |set: &KeySet| {
+            let pending = set.at(self.key.primary().name()).and_then(pending);
+            pending.is_none_or(|it| set.can_import(replica.name(), &it.key_material_id))
+        };
+        let what = format!("waiting for replication to {}", replica.name());
+        self.wait_unless_blocked(&what, is_in_sync, watch).await?;
+        // Older material can be reimported during a partition.
+        match import.to_replica(replica).await {
+            Err(error) if is_unknown_material(&error) && !is_in_sync(watch.set()) => {
+                self.wait(&what, is_in_sync, watch).await?;
+                import.to_replica(replica).await
+            }
+            result => result,
+        }
     }
 
     /// Imports into replica regions as they hear of the material.
@@ -107,37 +133,6 @@ impl<'a> Spread<'a> {
                 count - 1
             ),
         }))
-    }
-
-    /// Gives the news of the import time to reach the primary, as it does in
-    /// milliseconds unless a link is cut.
-    ///
-    /// # Errors
-    /// If the streams cannot be had.
-    pub async fn look_around(&self, id: &str, watch: &mut Watch) -> Result<(), CallFailed> {
-        let primary = self.key.primary().name();
-        let arrived = |set: &KeySet| {
-            let material = set.material(primary, id);
-            material.is_some_and(|material| {
-                [CURRENT, PENDING_ROTATION].contains(&material.key_material_state.as_str())
-            })
-        };
-        self.hear(arrived, watch).await
-    }
-
-    /// Gives news the time to arrive, but goes on without them.
-    ///
-    /// # Errors
-    /// If the streams cannot be had.
-    pub async fn hear(
-        &self,
-        arrived: impl Fn(&KeySet) -> bool,
-        watch: &mut Watch,
-    ) -> Result<(), CallFailed> {
-        let arrived = watch.until(arrived, |seen| self.show(&seen));
-        tokio::time::timeout(NEWS_TRAVEL, arrived)
-            .await
-            .unwrap_or(Ok(()))
     }
 
     /// Shows a change of a region, if changes are wanted.
@@ -220,16 +215,4 @@ impl<'a> Spread<'a> {
         let width = names.map(str::len).max().unwrap_or_default();
         format!("{region:width$}")
     }
-}
-
-/// Writes drawn material to the file that `--save` names.
-///
-/// # Errors
-/// If the file exists or cannot be written.
-pub fn keep(material: &MaterialBytes, file: Option<&Path>, console: Console) -> anyhow::Result<()> {
-    if let Some(file) = file {
-        material.save(file)?;
-        console.say(format!("saved the key material to {}", file.display()));
-    }
-    Ok(())
 }

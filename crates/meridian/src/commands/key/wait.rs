@@ -1,94 +1,109 @@
-//! Ends a waiting key command at its timeout or at Ctrl-C, and says how to resume it.
+//! `meridian key wait`: waits for a key state or a key material state.
 
-use std::path::Path;
-use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
+use clap::builder::PossibleValuesParser;
+use clap::{ArgGroup, Args};
+use meridian_kms::{KeyState, MaterialState};
+use meridian_proto::v1::KeySetState;
 
-use clap::Args;
+use super::KeyRef;
+use super::new_material::id_prefix;
+use super::show::first_look;
+use super::spread::Spread;
+use super::timeout::TimeoutArgs;
+use crate::client::Cluster;
+use crate::console::Console;
+use crate::key_set::{KeySet, NON_CURRENT, material, short};
+use crate::locate::{Located, served_region};
+use crate::report;
 
-use crate::cli::OutputFormat;
-use crate::failure::{self, EndWith, Interrupted, advice};
-use crate::material::MaterialSource;
-use crate::signal::asked_to_end;
-use crate::{activity, span};
-
-#[derive(Args, Clone, Copy)]
+#[derive(Args)]
+#[command(group = ArgGroup::new("condition").required(true).args(["state", "material_state"]))]
 pub struct WaitArgs {
-    /// Stop waiting for the regions after this time [default: no limit]
-    ///
-    /// The command then exits with 1 and prints how to resume, as it does after Ctrl-C. Changes
-    /// that a region has accepted are not undone.
-    #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse)]
-    timeout: Option<Duration>,
+    #[command(flatten)]
+    key: KeyRef,
+    /// Key state to wait for
+    #[arg(long, value_name = "STATE", ignore_case = true)]
+    #[arg(value_parser = PossibleValuesParser::new(KeyState::ALL.map(KeyState::name)))]
+    state: Option<String>,
+    /// Key material state to wait for
+    #[arg(long, value_name = "STATE", ignore_case = true)]
+    #[arg(value_parser = PossibleValuesParser::new(MaterialState::ALL.map(MaterialState::name)))]
+    material_state: Option<String>,
+    /// Key material ID, or its prefix [default: the newest key material]
+    #[arg(long, value_name = "ID", conflicts_with = "state", value_parser = id_prefix)]
+    #[arg(required_if_eq("material_state", NON_CURRENT))]
+    material_id: Option<String>,
+    /// Wait only for these regions [default: every region of the key]
+    #[arg(long, alias = "in", value_name = "REGION,...", value_delimiter = ',', value_parser = meridian_input::list::item)]
+    region: Vec<String>,
+    #[command(flatten)]
+    pub wait: TimeoutArgs,
 }
 
-/// How to finish the work if the command stops now. A command updates it at each stage.
-#[derive(Default)]
-pub struct Resume(Mutex<Option<String>>);
-
-impl Resume {
-    /// `step` follows the word "Then".
-    pub fn set(&self, step: String) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(step);
-    }
-
-    /// For a change that the regions finish by themselves.
-    pub fn by_itself(&self, key: &str) {
-        self.set(format!(
-            "the change finishes by itself; check it with `meridian key show {key}`"
-        ));
-    }
-
-    /// For an import. `command` is `None` if the key material exists only in this process.
-    pub fn import(&self, key: &str, command: Option<String>) {
-        self.set(match command {
-            Some(command) => format!("resume with `{command}`"),
-            None => format!(
-                "start again with --save, because the random key material was not saved. If \
-                 `meridian key show {key}` lists it as pending, first delete it in the primary \
-                 region with `meridian key delete-material {key} MATERIAL --region REGION`"
-            ),
-        });
-    }
-
-    fn hint(&self) -> String {
-        let step = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let step = step.unwrap_or_else(|| "run the command again".to_owned());
-        format!(
-            "`meridian chaos list` shows the faults that can block a region, and `meridian chaos \
-             heal` ends them. Then {step}"
-        )
-    }
+pub async fn run(cluster: &Cluster, console: Console, args: WaitArgs) -> anyhow::Result<()> {
+    let mut key = args.key.locate(cluster).await?;
+    add_future_replicas(cluster, &mut key, &args.region).await?;
+    let regions = match args.region.is_empty() {
+        true => key.region_names(),
+        false => args.region.clone(),
+    };
+    // The primary knows the newest key material first, also if it is not waited for.
+    let mut watch = first_look(cluster, &key).await?;
+    let goal = match (&args.state, &args.material_id) {
+        (Some(_), _) => "the key".to_owned(),
+        (None, Some(id)) => format!("key material {}", short(id)),
+        (None, None) => "the newest key material".to_owned(),
+    };
+    let state = args.state.as_ref().or(args.material_state.as_ref());
+    let goal = format!("{goal} is {}", state.expect("clap requires a state"));
+    let is_reached = |set: &KeySet, region: &str| {
+        set.at(region)
+            .is_some_and(|state| args.is_reached(state, &key, set))
+    };
+    let spread = Spread::steps(console, &key);
+    spread
+        .wait_in(&regions, &goal, is_reached, &mut watch)
+        .await?;
+    console.say(format!("{goal} in {}", regions.join(", ")));
+    console.document(&report::document(&key, watch.with_faults().await));
+    Ok(())
 }
 
-/// The file from which another command can read the same key material.
-pub fn file_of<'a>(source: &'a MaterialSource, saved: Option<&'a Path>) -> Option<&'a Path> {
-    match source {
-        MaterialSource::File(file) => Some(file),
-        MaterialSource::Random => saved,
+/// Adds the named regions that have no replica key yet.
+async fn add_future_replicas(
+    cluster: &Cluster,
+    key: &mut Located,
+    names: &[String],
+) -> anyhow::Result<()> {
+    if !key.multi_region {
+        return key.choose(names).map(drop);
     }
+    let served = cluster.regions().await?;
+    for name in names {
+        if !key.region_names().contains(name) {
+            key.regions.push(served_region(&served, name)?);
+        }
+    }
+    Ok(())
 }
 
 impl WaitArgs {
-    /// Runs `work` until it ends, times out or is interrupted.
-    pub async fn limit(
-        self,
-        work: impl Future<Output = anyhow::Result<()>>,
-        resume: &Resume,
-        format: OutputFormat,
-    ) -> anyhow::Result<()> {
-        let timeout = self.timeout.unwrap_or(Duration::MAX);
-        tokio::select! {
-            done = tokio::time::timeout(timeout, work) => done.unwrap_or_else(|_| {
-                let what = format!("timed out after {}", span::show(timeout));
-                Err(advice(what, resume.hint()))
-            }),
-            signal = asked_to_end() => {
-                signal?;
-                activity::clear();
-                failure::report(&advice(Interrupted.to_string(), resume.hint()), format);
-                Err(EndWith(Interrupted::EXIT_CODE).into())
-            }
-        }
+    fn is_reached(&self, state: &KeySetState, key: &Located, set: &KeySet) -> bool {
+        let is = |wanted: &Option<String>, actual: &str| {
+            wanted
+                .as_ref()
+                .is_some_and(|it| it.eq_ignore_ascii_case(actual))
+        };
+        let states = key.regions.iter().filter_map(|it| set.at(it.name()));
+        let newest = states
+            .max_by_key(|it| (it.epoch, it.version))
+            .unwrap_or(state);
+        let prefix = self.material_id.as_deref().unwrap_or_default();
+        let mut ids = newest.materials.iter().map(|it| &it.key_material_id);
+        let here = ids
+            .rfind(|id| id.starts_with(prefix))
+            .and_then(|id| material(state, id));
+        is(&self.state, &state.key_state)
+            || here.is_some_and(|it| is(&self.material_state, &it.key_material_state))
     }
 }

@@ -1,0 +1,240 @@
+//! Saves new key material, and resumes or discards an interrupted import of it.
+
+use std::path::Path;
+
+use clap::Args;
+use meridian_kms::Request;
+use meridian_proto::v1::{DeleteImportedKeyMaterialRequest, KeySetMaterial, KeySetState};
+
+use super::resume::Resume;
+use super::spread::Spread;
+use crate::call_failed::CallFailed;
+use crate::client::Region;
+use crate::console::Console;
+use crate::failure::{Explained, advice};
+use crate::import::has_code;
+use crate::key_set::{KeySet, PENDING_IMPORT_AND_ROTATION, is_imported, material, pending, short};
+use crate::locate::Located;
+use crate::material::MaterialBytes;
+use crate::{activity, key_state, report, retry};
+
+/// The value of `--resume-after` for a key without key material.
+const NO_MATERIAL: &str = "none";
+
+#[derive(Args)]
+pub struct ResumeArgs {
+    /// Resume a command that began while this key material was current (`none`: before the first)
+    ///
+    /// An interrupted command prints this option. Finished steps are not repeated. With random key
+    /// material, pending key material that some region lacks is deleted and replaced.
+    #[arg(long, value_name = "MATERIAL_ID", value_parser = id_prefix_or_none)]
+    pub resume_after: Option<String>,
+}
+
+pub fn id_prefix(text: &str) -> Result<String, &'static str> {
+    match (1..=64).contains(&text.len()) && text.bytes().all(|it| it.is_ascii_hexdigit()) {
+        true => Ok(text.to_ascii_lowercase()),
+        false => Err("expected a key material ID or its prefix, as `meridian key show` prints it"),
+    }
+}
+
+fn id_prefix_or_none(text: &str) -> Result<String, &'static str> {
+    match text {
+        NO_MATERIAL => Ok(text.to_owned()),
+        _ => id_prefix(text),
+    }
+}
+
+impl ResumeArgs {
+    /// The material that the interrupted command has added to the primary, if any.
+    pub fn added<'a>(
+        &self,
+        primary: &'a KeySetState,
+    ) -> anyhow::Result<Option<&'a KeySetMaterial>> {
+        let mut materials = primary.materials.iter();
+        match self.resume_after.as_deref() {
+            None => Ok(None),
+            Some(id)
+                if id == NO_MATERIAL || materials.any(|it| it.key_material_id.starts_with(id)) =>
+            {
+                Ok(materials.next())
+            }
+            Some(id) => Err(advice(
+                format!("cannot resume: the key has no key material whose ID starts with {id}"),
+                format!("`meridian key show {}` lists them", primary.key_id),
+            )),
+        }
+    }
+
+    /// Records the key's current material in the resume command. Call it before the first write.
+    pub fn record(&self, primary: &KeySetState, is_random: bool, resume: &Resume) {
+        // Pending material from before this command is not its own, so it must not be discarded.
+        if self.resume_after.is_none() && !(is_random && pending(primary).is_some()) {
+            resume.set_option("--resume-after", current(primary));
+        }
+        if is_random {
+            resume.note.replace(Some(
+                "The random key material was not saved. If only some regions have it, resuming \
+                 discards it and starts again."
+                    .to_owned(),
+            ));
+        }
+    }
+}
+
+fn current(primary: &KeySetState) -> &str {
+    primary
+        .current_key_material_id
+        .as_deref()
+        .map_or(NO_MATERIAL, short)
+}
+
+/// Writes the material to the file of `--save`, which the resume command then passes to `flag`.
+pub fn save(
+    material: &MaterialBytes,
+    file: Option<&Path>,
+    flag: &str,
+    console: Console,
+    resume: &Resume,
+) -> anyhow::Result<()> {
+    let Some(file) = file else {
+        return Ok(());
+    };
+    material.save(file)?;
+    console.say(format!("saved the key material to {}", file.display()));
+    resume.remove_option("--save");
+    resume.set_switch("--random", false);
+    resume.set_option(flag, std::path::absolute(file)?);
+    resume.note.take();
+    Ok(())
+}
+
+/// Whether every one of the regions has imported the material.
+pub async fn is_imported_in(
+    regions: &[Region],
+    key_id: &str,
+    id: &str,
+) -> Result<bool, CallFailed> {
+    for region in regions {
+        let state = key_state::find(region, key_id).await?;
+        if !state.is_some_and(|it| is_imported(&it, id)) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Whether no region can have encrypted with the material, and no rotation to it can be accepted.
+fn is_unused(primary: &KeySetState, id: &str) -> bool {
+    primary.role == "PRIMARY"
+        && material(primary, id)
+            .is_some_and(|it| it.key_material_state == PENDING_IMPORT_AND_ROTATION)
+}
+
+/// Deletes random material whose bytes are lost, if it is unused and one of `regions` lacks it.
+/// Returns whether it is gone.
+pub async fn discard_if_incomplete(
+    spread: &Spread<'_>,
+    regions: &[Region],
+    id: &str,
+) -> Result<bool, CallFailed> {
+    let (primary, key_id) = (spread.key.primary(), &spread.key.key_id);
+    let request = Request::DeleteImportedKeyMaterial(DeleteImportedKeyMaterialRequest {
+        key_id: Some(key_id.clone()),
+        key_material_id: Some(id.to_owned()),
+    });
+    activity::set(format!(
+        "checking which regions have imported {}",
+        short(id)
+    ));
+    // The same request would delete current material, so every attempt checks again, and reads
+    // the primary last.
+    let check_and_delete = async |attempt: &Region| {
+        let is_complete = is_imported_in(regions, key_id, id).await?;
+        let state = key_state::get(primary, key_id).await?;
+        if is_complete || !is_unused(&state, id) {
+            return Ok(material(&state, id).is_none());
+        }
+        attempt.call(&request).await.map(|_| true)
+    };
+    let is_gone = retry::idempotent(primary, check_and_delete).await?;
+    if is_gone {
+        spread.step(
+            primary.name(),
+            &format!("discarded {}, which was never used", short(id)),
+        );
+    }
+    Ok(is_gone)
+}
+
+/// Adds the next step to an error of ImportKeyMaterial or RotateKeyOnDemand that pending material
+/// has caused. `name` is the key as the user named it.
+pub fn explain_pending(
+    error: anyhow::Error,
+    key: &Located,
+    name: &str,
+    set: &KeySet,
+) -> anyhow::Error {
+    let is_blocked = |it: &&KeySetState| it.key_state == "Enabled" && pending(it).is_some();
+    let primary = set.at(key.primary().name()).filter(is_blocked);
+    let is_from_primary = error
+        .downcast_ref::<CallFailed>()
+        .is_some_and(|it| it.region == key.primary().name());
+    let Some(primary) =
+        primary.filter(|_| is_from_primary && has_code(&error, "KMSInvalidStateException"))
+    else {
+        return error;
+    };
+    let mut hint = report::waits_for(key, set);
+    hint.extend(report::how_to_heal(key, set));
+    if let Some(how_to_import) = report::how_to_import(key, set, name) {
+        hint.push(how_to_import);
+        hint.push(format!(
+            "If you have no such file, discard the pending key material and start again: `meridian \
+             key rotate {name} --new-material random --resume-after {}`.",
+            current(primary)
+        ));
+    }
+    anyhow::Error::new(Explained {
+        error,
+        hint: hint.join(" "),
+        fields: vec![("status", serde_json::json!(report::status(key, set)))],
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::key_set::tests::state;
+    use crate::key_set::{CURRENT, NON_CURRENT, PENDING_ROTATION};
+
+    #[test]
+    fn only_the_primary_can_tell_that_material_is_unused() {
+        for name in [
+            CURRENT,
+            NON_CURRENT,
+            PENDING_ROTATION,
+            PENDING_IMPORT_AND_ROTATION,
+        ] {
+            let mut key = state(&[("m", name, true)]);
+            assert!(!is_unused(&key, "m"), "{name}");
+            key.role = "PRIMARY".into();
+            assert_eq!(is_unused(&key, "m"), name == PENDING_IMPORT_AND_ROTATION);
+        }
+    }
+
+    #[test]
+    fn a_resumed_command_continues_with_the_next_material() {
+        let key = state(&[("aa", NON_CURRENT, true), ("bb", CURRENT, true)]);
+        let added = |after: Option<&str>| {
+            let resume_after = after.map(str::to_owned);
+            let added = ResumeArgs { resume_after }.added(&key);
+            added.map(|it| it.map(|it| it.key_material_id.as_str()))
+        };
+        assert_eq!(added(None).unwrap(), None);
+        assert_eq!(added(Some("none")).unwrap(), Some("aa"));
+        assert_eq!(added(Some("a")).unwrap(), Some("bb"));
+        assert_eq!(added(Some("bb")).unwrap(), None);
+        assert!(added(Some("c")).is_err());
+    }
+}

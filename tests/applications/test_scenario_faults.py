@@ -20,12 +20,12 @@ LEADER = """
 RESET = """
   - {fault: {calls: {region: eu-west-1}, reset: {}, first: 1}}
   - {region: eu-west-1, call: {disable: {key: k}}, expect: unknown}
-  - {probe: {holds: {key: k, key_state: Disabled, in: [eu-west-1]}}, within: 10s}
+  - {when: {key: k, key_state: Disabled, in: [eu-west-1]}, show: k}
 """
 
 OUTAGE = """
   - {fault: {region: eu-west-1, crash: {}}}
-  - {delay: 500ms, probe: {holds: {key: k, absent: true, in: [eu-west-1]}}, expect: fails}
+  - {delay: 500ms, holds: {key: k, key_state: Enabled, in: [eu-west-1]}}
 """
 
 

@@ -15,5 +15,6 @@ pub const FORWARDED: Duration = Duration::from_secs(20);
 pub const OTHERS: Duration = Duration::from_millis(500);
 /// How often a write that waits for confirmations checks whether those regions have a leader.
 pub const LEADER_CHECK: Duration = Duration::from_millis(50);
-/// How long another region may take to answer a question.
-pub const QUESTION: Duration = Duration::from_secs(2);
+/// How long another region may take to answer a question. A round trip takes over 2 s under the
+/// profile `aws-worst`.
+pub const QUESTION: Duration = Duration::from_secs(4);

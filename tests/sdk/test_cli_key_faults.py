@@ -80,6 +80,13 @@ def test_create_waits_for_the_replica_and_for_the_alias(keys):
     assert key["key_id"] in str(keys.kms(EU).list_aliases())
 
 
+def test_an_hmac_key_is_imported_into_every_region(keys):
+    keys.run(f"{CREATE_IMPORTED} --spec HMAC_256 --usage GENERATE_VERIFY_MAC")
+    request = {"KeyId": "alias/pay", "Message": b"data", "MacAlgorithm": "HMAC_SHA_256"}
+    mac = keys.kms(US).generate_mac(**request)["Mac"]
+    assert keys.kms(EU).verify_mac(Mac=mac, **request)["MacValid"]
+
+
 def test_stale_reads_are_retried(keys):
     for region in (US, EU):
         keys.cluster.command("chaos", "stale", region, "5m", "--probability", "0.5")
@@ -162,7 +169,7 @@ def test_list_and_wait_follow_a_blocked_rotation(keys):
     assert f"Enabled; rotation waits for {EU}" in keys.execute(keys.line("list", "table"))
     keys.run(f"wait pay --material-state {blocked['key_material_state']}")
     keys.run(f"wait pay --material-state CURRENT --material-id {old[:12]}")
-    error = keys.error(f"wait pay --material-state CURRENT --region {EU} --timeout 1s")
+    error = keys.error(f"wait pay --material-state CURRENT --region {EU} --timeout 3s")
     assert error["text"].endswith(f"the newest key material is CURRENT in {EU}")
 
     keys.run("import pay --again --material new")

@@ -86,11 +86,12 @@ def test_import(keys, save, region, operation):
     assert_files(keys, save)
 
 
+@slow
 def test_replicate(keys):
     keys.run(f"create --region {US} --multi-region --alias pay")
     calls = {"region": US, "operation": "ReplicateKey"}
     with keys.cluster.fault(calls=calls, refuse={"code": "ThrottlingException"}):
-        error = keys.error(f"replicate pay --to {EU},{AP} --timeout 1s")
+        error = keys.error(f"replicate pay --to {EU},{AP} --timeout 3s")
     assert "ThrottlingException" in error["text"]
     keys.kms(US).replicate_key(KeyId=keys.key_ids()[0], ReplicaRegion=EU)
     assert len(json.loads(keys.execute(error["resume_command"]))["regions"]) == 3

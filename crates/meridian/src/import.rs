@@ -79,6 +79,36 @@ impl Import<'_> {
             ..Default::default()
         };
         let request = import::import_request(request, parameters.import_token, wrapped);
+        let spec = key_state::describe(region, self.key_id).await?.key_spec;
+        Ok(match spec.as_deref() {
+            Some("SYMMETRIC_DEFAULT") => {
+                self.import_symmetric(region, request, import_type).await?
+            }
+            _ => self.import_only_material(region, request).await?,
+        })
+    }
+
+    /// An HMAC key has one material for life. KMS takes no import type for it, and returns no ID.
+    async fn import_only_material(
+        &self,
+        region: &Region,
+        mut request: ImportKeyMaterialRequest,
+    ) -> Result<String, CallFailed> {
+        (request.import_type, request.key_material_id) = (None, None);
+        retry::idempotent(region, async |it| {
+            it.import_key_material(request.clone()).await
+        })
+        .await?;
+        let state = key_state::get(region, self.key_id).await?;
+        Ok(state.current_key_material_id.unwrap_or_default())
+    }
+
+    async fn import_symmetric(
+        &self,
+        region: &Region,
+        request: ImportKeyMaterialRequest,
+        import_type: ImportType,
+    ) -> Result<String, CallFailed> {
         // After a lost response, the key may have the new material already. A reimport finds out,
         // because only the region can tell whether the pending material has these bytes.
         let is_reimport = matches!(import_type, ImportType::Existing);

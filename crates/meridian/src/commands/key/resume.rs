@@ -7,7 +7,6 @@ use crate::shell::shell_line;
 
 /// The arguments of this command, which it edits before each step that must not be repeated. All
 /// others stay as the user gave them, such as the endpoint and the account.
-#[derive(Clone)]
 pub struct Resume {
     arguments: RefCell<Vec<OsString>>,
     /// A sentence about what the command does besides continuing.

@@ -53,6 +53,12 @@ pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow:
 /// If a region refuses to tell.
 pub async fn first_look(cluster: &Cluster, key: &Located) -> anyhow::Result<Watch> {
     let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
+    wait_for_first_states(key, &mut watch).await?;
+    Ok(watch)
+}
+
+/// Gives every region a short time to send its state.
+pub async fn wait_for_first_states(key: &Located, watch: &mut Watch) -> anyhow::Result<()> {
     let names = key.region_names();
     let told = watch.until(
         |set| names.iter().all(|name| set.at(name).is_some()),
@@ -61,5 +67,5 @@ pub async fn first_look(cluster: &Cluster, key: &Located) -> anyhow::Result<Watc
     if let Ok(told) = tokio::time::timeout(SILENT_AFTER, told).await {
         told?;
     }
-    Ok(watch)
+    Ok(())
 }

@@ -7,7 +7,7 @@ use meridian_proto::v1::KeySetState;
 
 use super::KeyRef;
 use super::new_material::id_prefix;
-use super::show::first_look;
+use super::show::wait_for_first_states;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
 use crate::client::Cluster;
@@ -15,6 +15,7 @@ use crate::console::Console;
 use crate::key_set::{KeySet, NON_CURRENT, material, short};
 use crate::locate::{Located, served_region};
 use crate::report;
+use crate::watch::Watch;
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("condition").required(true).args(["state", "material_state"]))]
@@ -47,8 +48,11 @@ pub async fn run(cluster: &Cluster, console: Console, args: WaitArgs) -> anyhow:
         true => key.region_names(),
         false => args.region.clone(),
     };
-    // The primary knows the newest key material first, also if it is not waited for.
-    let mut watch = first_look(cluster, &key).await?;
+    let mut watch = Watch::open(cluster, &key.key_id, &key.regions);
+    if args.state.is_none() && args.material_id.is_none() {
+        // The primary knows the newest key material first, also if it is not waited for.
+        wait_for_first_states(&key, &mut watch).await?;
+    }
     let goal = match (&args.state, &args.material_id) {
         (Some(_), _) => "the key".to_owned(),
         (None, Some(id)) => format!("key material {}", short(id)),
@@ -65,7 +69,10 @@ pub async fn run(cluster: &Cluster, console: Console, args: WaitArgs) -> anyhow:
         .wait_in(&regions, &goal, is_reached, &mut watch)
         .await?;
     console.say(format!("{goal} in {}", regions.join(", ")));
-    console.document(&report::document(&key, watch.with_faults().await));
+    if console.is_json() {
+        wait_for_first_states(&key, &mut watch).await?;
+        console.document(&report::document(&key, watch.with_faults().await));
+    }
     Ok(())
 }
 

@@ -2,18 +2,27 @@
 
 import json
 import tarfile
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 import surroundings  # noqa: F401
 from cluster import binary
+from processes import wait_for
 
 FIXTURES = Path(__file__).with_name("fixtures")
 RELEASES = sorted(it.name for it in FIXTURES.iterdir())
 PROGRAM = binary()
 
 each_release = pytest.mark.parametrize("release", RELEASES)
+
+
+def releases_with(name):
+    """The releases that had a feature, and so have its file in their fixture."""
+    releases = sorted(it.parent.name for it in FIXTURES.glob(f"*/{name}.*"))
+    assert releases, f"no fixture has {name}"
+    return releases
 
 
 def unpack(release, name, directory):
@@ -38,3 +47,32 @@ def differences(old, new, path=""):
         pairs = enumerate(zip(old, new, strict=True))
         return [it for index, pair in pairs for it in differences(*pair, f"{path}[{index}]")]
     return [] if old == new else [f"{path}: {old!r} is now {new!r}"]
+
+
+def comparable(operation, response):
+    """Without what later releases have corrected, which docs/upgrading.md lists."""
+    if operation == "GetKeyPolicy":
+        return json.loads(response["Policy"])
+    if operation == "ListAliases":
+        return [it for it in response["Aliases"] if "TargetKeyId" in it]
+    return response
+
+
+def check_read(cluster, port, read):
+    region, operation, request = read["region"], read["operation"], read["request"]
+    response = cluster.kms(region, operation, port, **request)
+    old, new = (comparable(operation, it) for it in (read["response"], response))
+    assert not differences(old, new), (region, port, operation, request)
+
+
+def check_reads(cluster, reads):
+    """Asks every node, since each has its own snapshot and log."""
+    for read in reads:
+        for port in cluster.nodes[read["region"]]:
+            wait_for(partial(check_read, cluster, port, read))
+
+
+def check_queries(cluster, queries):
+    for query in queries:
+        request = {name: it for name, it in query.items() if name != "response"}
+        assert cluster.query(**request) == query["response"]

@@ -66,6 +66,10 @@ class Cluster:
     port: int
     nodes: dict[str, list[int]] = field(default_factory=dict)
 
+    @property
+    def endpoint(self) -> str:
+        return f"http://127.0.0.1:{self.port}"
+
     def http(
         self,
         method: str,
@@ -103,6 +107,7 @@ class Cluster:
         headers = {
             "X-Amz-Target": f"TrentService.{operation}",
             "Content-Type": "application/x-amz-json-1.1",
+            "User-Agent": "release-tests",
         }
         response = self.signed("kms", region, json.dumps(request), headers, port=port)
         return json.loads(response or "{}")
@@ -118,8 +123,7 @@ class Cluster:
         return re.sub(r"<RequestId>.*?</RequestId>", "", xml)
 
     def command(self, *arguments: str) -> str:
-        endpoint = f"--endpoint=http://127.0.0.1:{self.port}"
-        return output(self.program, *arguments, endpoint, cwd=self.directory)
+        return output(self.program, *arguments, f"--endpoint={self.endpoint}", cwd=self.directory)
 
     def wait_until_healthy(self) -> None:
         """Also notes the ports of the nodes."""
@@ -179,6 +183,29 @@ def create_secrets(program: Path, directory: Path) -> None:
         certificate.unlink()
     regions = ",".join(REGIONS)
     output(program, "secrets", "create", "--dir=secrets", "--regions", regions, cwd=directory)
+
+
+def configure_nodes(directory: Path, extra_settings: dict[tuple[str, int], str]) -> None:
+    """Writes a `*.toml` for each region and node ID. The first serves the cluster endpoint."""
+    peers = "".join(
+        f'\n[[regions.{region}]]\nid = {node}\naddress = "127.0.0.1:{4710 + index}"\n'
+        for index, (region, node) in enumerate(extra_settings)
+    )
+    for index, (region, node) in enumerate(extra_settings):
+        name, settings = f"{region}-node-{node}", extra_settings[region, node]
+        if (directory / f"secrets/{name}.pem").exists():
+            settings += f'node_certificate_file = "secrets/{name}.pem"\n'
+        if (directory / "seed.json").exists():
+            settings += 'seed_file = "seed.json"\n'
+        if index == 0:
+            settings += 'front_door = "127.0.0.1:4599"\n'
+        (directory / f"{name}.toml").write_text(
+            f'region = "{region}"\nnode_id = {node}\ndata_dir = "{name}"\n'
+            f'listen = "127.0.0.1:{4610 + index}"\npeer_listen = "127.0.0.1:{4710 + index}"\n'
+            'cluster_secret_file = "secrets/cluster.key"\n'
+            f'root_key_file = "secrets/{region}.key"\n'
+            f"allow_chaos = true\n{settings}{peers}"
+        )
 
 
 @contextmanager

@@ -13,11 +13,25 @@ from typing import Any
 from processes import EU, US, Cluster, Json, output
 
 # Objects whose keys are data, not members: what happened in one run.
-DATA_MAPS = {"calls", "checked", "faults", "fired", "looked", "timings", "under"}
+DATA_MAPS = {
+    "calls",
+    "checked",
+    "faults",
+    "fired",
+    "key_names",
+    "looked",
+    "statuses",
+    "timings",
+    "under",
+}
+# Present only if a message between regions happens to be in flight.
+TRANSIENT = (".status.sentences[]", ".status.undelivered")
 
 
 def shape(value: Any, path: str = "") -> set[str]:
     """The path and the type of every value in a JSON document, except those that are null."""
+    if path.endswith(TRANSIENT):
+        return set()
     if isinstance(value, dict):
         members = {} if path.rpartition(".")[2] in DATA_MAPS else value
         inner = (shape(it, f"{path}.{name}") for name, it in members.items())
@@ -26,6 +40,15 @@ def shape(value: Any, path: str = "") -> set[str]:
         return {f"{path}: array"}.union(*(shape(it, f"{path}[]") for it in value))
     kinds = {bool: "boolean", int: "number", float: "number", str: "string"}
     return set() if value is None else {f"{path}: {kinds[type(value)]}"}
+
+
+def fields(value: Any) -> Json:
+    """The shape as an object, in which `frozen.differences` allows more entries."""
+    return dict.fromkeys(sorted(shape(value)), True)
+
+
+def pick(document: Json, names: str) -> Json:
+    return {name: document[name] for name in names.split() if name in document}
 
 
 def commands(program: Path, *command: str) -> Iterator[tuple[str, list[str]]]:
@@ -65,8 +88,11 @@ def session(cluster: Cluster, step: str) -> list[str]:
     return sorted(shape(json.loads(text)))
 
 
-# In this order, on a new cluster that records its history. A release is frozen with those it has.
+# In this order, on a new cluster that records its history.
 SESSION = [
+    "reset",
+    "POST /reset",
+    "POST /moto-api/reset",
     f"key create --origin external --material random --replicate-to {EU} --alias orders",
     "key import alias/orders --random --all-regions",
     "key rotate alias/orders",
@@ -78,6 +104,22 @@ SESSION = [
     "GET /health",
     "GET /regions",
     "GET /replays",
+    "GET /ready",
+    "GET /clock",
+    'POST /clock/advance {"seconds":1}',
+    "GET /convergence?timeout_ms=30000",
+    "GET /members",
+    f"GET /members/{EU}",
+    "member list",
+    "snapshot save saved.snapshot",
+    "GET /_localstack/health",
+    "GET /_localstack/init",
+    "GET /_localstack/init/ready",
+    'POST /_localstack/chaos/faults [{"service":"kms","error":{"statusCode":429,"code":"Slow"}}]',
+    "GET /_localstack/chaos/faults",
+    "POST /_localstack/chaos/faults []",
+    'POST /_localstack/chaos/effects {"latency":0}',
+    "GET /_localstack/chaos/effects",
     f'POST /chaos/faults {{"link_cut":{{"link":{{"from":"{US}","to":"{EU}"}}}}}}',
     f'POST /chaos/faults {{"link":{{"from":"{US}","to":"{EU}"}},"cut":{{}}}}',
     "GET /chaos/faults",
@@ -118,11 +160,35 @@ def python_names(source: str) -> Iterator[str]:
             yield top.name
 
 
+def go_names(source: str) -> Iterator[str]:
+    """Exported functions and methods with their signatures, types, and fields of structs."""
+    functions = r"^func (?:\(\w+ \*?([A-Z]\w*)\) )?([A-Z]\w*\(.*?) \{"
+    for receiver, signature in re.findall(functions, source, re.M):
+        yield f"{receiver}.{signature}".lstrip(".")
+    yield from re.findall(r"^(?:type|const|var) ([A-Z]\w*)", source, re.M)
+    for name, body in re.findall(r"^type ([A-Z]\w*) struct \{\n(.*?)^}", source, re.M | re.S):
+        for field, kind in re.findall(r"^\t([A-Z]\w*) +(\S+)", body, re.M):
+            yield f"{name}.{field} {kind}"
+
+
+def java_names(source: str) -> Iterator[str]:
+    """A public type, and its public declarations without the names of parameters."""
+    top = re.search(r"^package (.*?);.*^public [^\n]*?([A-Z]\w*)", source, re.M | re.S)
+    if not top:
+        return
+    public = re.findall(r"^ *public (?:synchronized )?([^{;=]*)", source, re.M)
+    elements = re.findall(r"^  (\S+ \w+\(\)) default ", source, re.M)
+    for declaration in public + elements:
+        signature = re.sub(r" [a-z]\w*(?=[,)])", "", " ".join(declaration.split()))
+        yield f"{top[1]}.{top[2]}: {signature.replace('( ', '(')}"
+
+
 def client_names(root: Path) -> Json:
     """The public names of the client packages in a source tree."""
 
     def texts(pattern: str) -> list[str]:
-        return [it.read_text() for it in sorted(root.glob(f"clients/{pattern}"))]
+        files = sorted(root.glob(f"clients/{pattern}"))
+        return [it.read_text() for it in files if not it.name.endswith("_test.go")]
 
     def found(pattern: str, files: str) -> list[str]:
         return sorted({it for text in texts(files) for it in re.findall(pattern, text, re.M)})
@@ -134,6 +200,12 @@ def client_names(root: Path) -> Json:
         "python exports": found(r'"(\w+)"[,\]]', "python/src/meridian_kms/__init__.py"),
         "javascript": found(declared, "javascript/index.d.*ts"),
         "rust": found(r"^ *pub (?:fn|struct|enum|const|trait|type) (\w+)", "rust/src/*.rs"),
+        "go": sorted({name for text in texts("go/*.go") for name in go_names(text)}),
+        "go module": found(r"^module (.*)", "go/go.mod"),
+        "java": sorted(
+            {it for text in texts("java/src/main/**/*.java") for it in java_names(text)}
+        ),
+        "java artifact": found(r"^  <(?:group|artifact)Id>(.*)<", "java/pom.xml"),
     }
 
 
@@ -183,6 +255,10 @@ CHAOS_COMMANDS = f"""
     slow-replicas {EU} 1s
     slow-rotations {EU} 1s
     expire-material {US} --key KEY
+    partition {US} {EU}
+    latency {US} {EU} 20ms --distribution log-normal --deviation 5ms --max 1s
+    drop {EU} --first 1
+    refuse {EU} SlowDown --status-code 429
 """
 
 

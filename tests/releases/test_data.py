@@ -6,13 +6,12 @@ import json
 import shutil
 import time
 from contextlib import closing, contextmanager
-from functools import partial
 
 import pytest
 
 import xks_proxy
-from frozen import PROGRAM, differences, each_release, unpack
-from processes import AP, EU, US, create_secrets, nodes, process, run, up, wait_for
+from frozen import PROGRAM, check_queries, check_reads, each_release, releases_with, unpack
+from processes import ACCOUNT, AP, EU, US, create_secrets, nodes, process, run, up, wait_for
 from workload import MESSAGE, Workload, proxy_with_keys
 
 BACKUP = "backup-6ab203b"
@@ -30,29 +29,6 @@ def started(command, directory):
         flags.append(f"--xks-proxy={xks_proxy.HOST}={proxy.address}")
         with up(PROGRAM, directory, *flags) as cluster:
             yield cluster
-
-
-def comparable(operation, response):
-    """Without what later releases have corrected, which docs/upgrading.md lists."""
-    if operation == "GetKeyPolicy":
-        return json.loads(response["Policy"])
-    if operation == "ListAliases":
-        return [it for it in response["Aliases"] if "TargetKeyId" in it]
-    return response
-
-
-def check_read(cluster, port, read):
-    region, operation, request = read["region"], read["operation"], read["request"]
-    response = cluster.kms(region, operation, port, **request)
-    old, new = (comparable(operation, it) for it in (read["response"], response))
-    assert not differences(old, new), (region, port, operation, request)
-
-
-def check_reads(cluster, reads):
-    """Asks every node, since each has its own snapshot and log."""
-    for read in reads:
-        for port in cluster.nodes[read["region"]]:
-            wait_for(partial(check_read, cluster, port, read))
 
 
 def digests(directory):
@@ -75,9 +51,7 @@ def test_a_killed_cluster_opens_whole_and_goes_on(release, command, tmp_path):
             it for it in expected["reads"] if (it["operation"], it["request"]) not in corrected
         ]
         check_reads(cluster, reads)
-        for query in expected["queries"]:
-            response = query.pop("response")
-            assert cluster.query(**query) == response
+        check_queries(cluster, expected["queries"])
 
         # An import token of the release still works.
         for request in expected["imports"]:
@@ -86,7 +60,7 @@ def test_a_killed_cluster_opens_whole_and_goes_on(release, command, tmp_path):
 
         # A rotation that waited for a replica ends. For that the regions must still agree on the
         # versions of the key.
-        workload = Workload(cluster, has_iam=False)
+        workload = Workload(cluster)
         waiting = {it["KeyId"] for it in keys if "lacks the next" in it["Description"]}
         assert len(waiting) == 2
         for key in waiting:
@@ -103,6 +77,16 @@ def test_a_killed_cluster_opens_whole_and_goes_on(release, command, tmp_path):
     with started(command, tmp_path) as cluster:
         check_reads(cluster, [it for it in expected["reads"] if it["operation"] == "Decrypt"])
     assert not list(tmp_path.rglob(f"{BACKUP}-2")), "it is converted only once"
+
+
+@pytest.mark.parametrize("release", releases_with("seeded"))
+def test_a_new_cluster_with_the_same_material_decrypts_and_has_the_same_ids(release, tmp_path):
+    expected = json.loads((unpack(release, "seeded", tmp_path) / "expected.json").read_text())
+    for seed, reads in expected["reads"].items():
+        flags = ("--ephemeral", f"--seed-file={seed}", f"--default-account={ACCOUNT}")
+        with up(PROGRAM, tmp_path, *flags) as cluster:
+            cluster.kms(US, "CreateKey", Tags=expected["tags"])
+            check_reads(cluster, reads)
 
 
 @pytest.fixture

@@ -8,7 +8,8 @@ import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
 import surface
-from frozen import PROGRAM, differences, each_release, recorded, unpack
+from frozen import FIXTURES, PROGRAM, differences, each_release, recorded, releases_with, unpack
+from outputs import OUTPUTS
 from processes import US, CallFailed, run, up
 
 
@@ -65,6 +66,15 @@ def test_commands_and_routes_keep_their_json_and_metrics_their_names(release, tm
         }
         lost["metrics"] = sorted(set(recorded(release, "metrics")) - set(surface.metrics(cluster)))
     assert {step: paths for step, paths in lost.items() if paths} == {}
+
+
+@pytest.mark.parametrize("name", OUTPUTS)
+def test_output_keeps_its_fields_values_and_exit_codes(name, tmp_path):
+    files = {it: FIXTURES / it / "outputs.json" for it in releases_with("outputs")}
+    outputs = {release: json.loads(file.read_text()) for release, file in files.items()}
+    old = {release: it[name] for release, it in outputs.items() if name in it}
+    assert old
+    assert differences(old, dict.fromkeys(old, OUTPUTS[name](PROGRAM, tmp_path))) == []
 
 
 @each_release

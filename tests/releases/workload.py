@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64decode, b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from cryptography.hazmat.primitives import hashes, serialization
@@ -21,6 +21,26 @@ ROOT = f"arn:aws:iam::{ACCOUNT}:root"
 HOUR_S, DAY_S = 3600, 86400
 MESSAGE = b64encode(b"stored by an earlier release").decode()
 CONTEXT = {"purpose": "upgrade"}
+
+MATERIAL = b64encode(bytes(range(32))).decode()
+SEED = {
+    "version": 1,
+    "cloud_hsm_clusters": HSM_CLUSTERS,
+    "accounts": [{"id": ACCOUNT, "organization": {"id": "o-a1b2c3d4e5"}}],
+    "keys": [
+        {"id": f"mrk-{number:032x}", "account": ACCOUNT, "region": US, "replicas": [EU]}
+        | {"origin": origin, "materials": [{"bytes": MATERIAL}]}
+        for number, origin in enumerate(("AWS_KMS", "EXTERNAL"), 1)
+    ],
+}
+LOCAL_KMS_KEY = "00000000-0000-4000-8000-000000000002"
+LOCAL_KMS_SEED = {
+    "Keys": [{"Metadata": {"KeyId": LOCAL_KMS_KEY}, "BackingKeys": [bytes(range(32)).hex()]}]
+}
+LOCALSTACK_TAGS = [
+    {"TagKey": "_custom_id_", "TagValue": "00000000-0000-4000-8000-000000000001"},
+    {"TagKey": "_custom_key_material_", "TagValue": MATERIAL},
+]
 
 # Usage and algorithm of each key spec.
 SPECS = {
@@ -54,8 +74,8 @@ class Workload:
     """`reads` are calls of KMS without their responses, `queries` the same for IAM and STS, and
     `imports` requests of ImportKeyMaterial that were prepared and never sent."""
 
-    def __init__(self, cluster: Cluster, has_iam: bool) -> None:
-        self.cluster, self.has_iam = cluster, has_iam
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
         self.reads: list[Json] = []
         self.queries: list[Json] = []
         self.imports: list[Json] = []
@@ -64,6 +84,7 @@ class Workload:
 
     def run(self, force_snapshot: Callable[[], None]) -> None:
         """Does everything twice: once for the snapshot, and once for the log after it."""
+        self.fixed_material()
         self.rotates_automatically()
         self.scheduled_for_deletion(7)
         self.imported("expired", valid_for_s=HOUR_S)
@@ -85,8 +106,8 @@ class Workload:
         self.multi_region()
         self.cloud_hsm(name)
         self.kms("DescribeKey", KeyId={"snapshot": "alias/aws/s3", "tail": "alias/aws/ebs"}[name])
-        if self.has_iam:
-            self.principals(name)
+        self.principals(name)
+        self.recreated_role(name)
 
     def kms(self, operation: str, region: str = US, **request: Any) -> Json:
         """Retries, since most calls need an earlier change to have reached another region."""
@@ -136,10 +157,13 @@ class Workload:
     def stretch(self, phase: str, key: str) -> None:
         """Holds a phase of a key in one region until the cluster is killed."""
         self.unfinished.append(key)
-        try:
-            self.cluster.command("chaos", "stretch", AP, phase, "--key", key)
-        except AssertionError:
-            self.cluster.command("chaos", "stretch", phase, AP, "--key", key)
+        self.cluster.command("chaos", "stretch", AP, phase, "--key", key)
+
+    def fixed_material(self) -> None:
+        """The keys of `SEED`, and one with LocalStack's tags."""
+        for key in SEED["keys"]:
+            self.encrypt(key["id"], EU)
+        self.encrypt(self.create("custom ID and material", Tags=LOCALSTACK_TAGS))
 
     def rotates_automatically(self) -> None:
         key = self.create("rotates automatically", EU)
@@ -188,7 +212,7 @@ class Workload:
         self.scheduled_for_deletion(30)
 
         role = f"arn:aws:iam::{ACCOUNT}:role/reader"
-        if self.has_iam and name == "snapshot":
+        if name == "snapshot":
             self.create_role("reader")
         for grant in [
             {"GranteePrincipal": role, "Constraints": {"EncryptionContextSubset": CONTEXT}},
@@ -309,7 +333,11 @@ class Workload:
         return dict(re.findall(r"<(\w+)>([^<]*)</", xml))
 
     def create_role(self, name: str) -> str:
-        trust = {"Effect": "Allow", "Principal": {"AWS": ROOT}, "Action": "sts:AssumeRole"}
+        trust = {
+            "Effect": "Allow",
+            "Principal": {"AWS": ROOT},
+            "Action": ["sts:AssumeRole", "sts:SetSourceIdentity"],
+        }
         document = json.dumps({"Version": "2012-10-17", "Statement": [trust]})
         return self.iam("CreateRole", RoleName=name, AssumeRolePolicyDocument=document)["Arn"]
 
@@ -324,8 +352,13 @@ class Workload:
         role = self.create_role(name)
         self.iam("AttachRolePolicy", RoleName=name, PolicyArn=managed)
         user = self.iam("CreateAccessKey", UserName=name)
-        session = self.iam("AssumeRole", "sts", RoleArn=role, RoleSessionName=name)
+        session = self.iam(
+            "AssumeRole", "sts", RoleArn=role, RoleSessionName=name, SourceIdentity=name
+        )
+        service = {"snapshot": "autoscaling", "tail": "rds"}[name]
+        linked = self.iam("CreateServiceLinkedRole", AWSServiceName=f"{service}.amazonaws.com")
         for request in [
+            {"Action": "GetRole", "RoleName": linked["RoleName"]},
             {"Action": "GetUserPolicy", "UserName": name, "PolicyName": "inline"},
             {"Action": "ListAccessKeys", "UserName": name},
             {"Action": "GetGroup", "GroupName": name},
@@ -340,9 +373,19 @@ class Workload:
             request = {"Action": "GetCallerIdentity"}
             self.queries.append({"service": "sts", "request": request, "credentials": credentials})
 
-    def read_back(self, cluster: Cluster) -> Json:
-        """All reads with the responses of a cluster that was restarted on the data."""
-        for region in REGIONS:
+    def recreated_role(self, name: str) -> None:
+        """The key policy and the grant keep the unique ID of the deleted role."""
+        role = self.create_role(f"recreated-{name}")
+        document = json.loads(policy("Bound"))
+        document["Statement"][0]["Principal"]["AWS"] = [ROOT, role]
+        key = self.create("names a deleted role", Policy=json.dumps(document))
+        self.kms("CreateGrant", KeyId=key, Operations=["Decrypt"], GranteePrincipal=role)
+        self.iam("DeleteRole", RoleName=f"recreated-{name}")
+        self.create_role(f"recreated-{name}")
+
+    def read_back(self, cluster: Cluster, regions: Sequence[str] = REGIONS) -> Json:
+        """The noted reads and those of every key in `regions`, with the responses of `cluster`."""
+        for region in regions:
             self.read("DescribeCustomKeyStores", region)
             self.read("ListAliases", region, Limit=100)
             self.read("ListKeys", region, Limit=1000)

@@ -2,6 +2,7 @@
 
 Each archive in seeded_by/ was made by the release that names it, with `seed()` as the seed:
 `data/` is its data directory, and `expected.json` has a ciphertext and the material ID of each key.
+In these releases the ID depended on the cluster. tests/releases has the seeded keys of later ones.
 """
 
 import base64

@@ -1,0 +1,55 @@
+"""The baselines, finding IDs and scenarios that a release's hunt wrote still work."""
+
+import json
+
+import pytest
+
+from frozen import PROGRAM, differences, releases_with, unpack
+from hunted_project import hunt, shell
+from processes import output
+
+
+@pytest.fixture(params=releases_with("hunt"))
+def project(request, tmp_path):
+    return unpack(request.param, "hunt", tmp_path)
+
+
+@pytest.fixture
+def expected(project):
+    return json.loads((project / "expected.json").read_text())
+
+
+def test_the_scenario_of_every_finding_is_valid(project, expected):
+    scenarios = [f".meridian-hunt/{it}.yaml" for it in expected["findings"]]
+    output(PROGRAM, "scenario", "check", *scenarios, cwd=project)
+
+
+def test_the_baseline_accepts_a_finding(project, expected):
+    found = hunt(PROGRAM, project, "--only=refused-calls", "test_app.py::test_keys")
+    [(name, finding)] = found["findings"].items()
+    assert name in expected["findings"]
+    assert (finding["accepted"], found["exit code"]) == (True, 0)
+
+
+@pytest.mark.slow
+def test_a_hunt_keeps_every_id_and_field_and_the_baseline_accepts_them(project, expected):
+    # One error stays new, so that the hunt fails as the release's did without a baseline.
+    baseline = project / "baseline.txt"
+    baseline.write_text(baseline.read_text().replace("\nno-retries-", "\n# no-retries-"))
+    for name, finding in expected["findings"].items():
+        finding["accepted"] = not name.startswith("no-retries-")
+    del expected["again"]
+    assert differences(expected, hunt(PROGRAM, project)) == []
+
+
+@pytest.mark.slow
+def test_the_printed_command_reproduces_every_finding(project, expected):
+    for name, line in expected["again"].items():
+        finished = shell(PROGRAM, project, line)
+        printed = finished.stdout + finished.stderr
+        # A leftover key fails an objective, not the test.
+        if name.startswith("key-left-over"):
+            assert finished.returncode == 4 and "keys left" in printed, printed
+        else:
+            assert finished.returncode == 1, printed
+            assert expected["findings"][name]["test"] in finished.stdout, printed

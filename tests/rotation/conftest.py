@@ -1,0 +1,7 @@
+"""Imported rotation from every client, under every profile and fault. See docs/testing.md."""
+
+import pytest
+
+import surroundings  # noqa: F401
+
+pytest.register_assert_rewrite("story", "story_faults")

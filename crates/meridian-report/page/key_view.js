@@ -7,7 +7,8 @@ import { materialColour, matrix } from "#page/material.js";
 import { grouped, keyName, list, moment, short } from "#page/words.js";
 
 const CELLS = {
-  has: () => tag("good", "present"),
+  has: (span) => tag("good", span.snapshot.external ? "imported" : "present"),
+  unacknowledged: () => [tag("soft", "imported"), element("small", { class: "bad" }, "not acknowledged")],
   missing: () => tag("bad", "missing"),
   unheard: () => [tag("bad", "missing"), element("small", { class: "soft" }, "ID not replicated")],
   none: () => element("span", { class: "soft" }, "no key"),
@@ -55,8 +56,8 @@ function sentences(cluster, life, spans, ms) {
 const COLUMNS_MAX = 4;
 
 function keyTable(regions, life, spans) {
-  const known = matrix(life, spans);
-  const rows = [states(spans), ...known.map((it) => materialRow(life, it))];
+  const known = matrix(life, spans, regions);
+  const rows = [states(spans), ...known.map((it) => materialRow(life, spans, it))];
   if (regions.length <= COLUMNS_MAX) {
     return element("div", { class: "by-material" }, table(["Region", ...regions], rows));
   }
@@ -80,7 +81,7 @@ function states(spans) {
   return ["Key state", ...spans.map((it) => (it ? state(it) : CELLS.none()))];
 }
 
-function materialRow(life, { id, name, state, words, cells, notes }) {
+function materialRow(life, spans, { id, name, state, words, cells, notes }) {
   const isPending = state.startsWith("PENDING");
   const looks = `material ${materialColour(life, id)}${isPending ? " pending" : ""}`;
   // AWS's name of the state is long, and may break after any word.
@@ -93,7 +94,7 @@ function materialRow(life, { id, name, state, words, cells, notes }) {
       isPending && element("code", { class: "soft state" }, named),
     ],
     ...cells.map((it, place) => [
-      CELLS[it](),
+      CELLS[it](spans[place]),
       notes[place].map((note) => element("small", { class: "soft" }, note)),
     ]),
   ];

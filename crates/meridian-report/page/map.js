@@ -54,13 +54,9 @@ export function regionMap({ press } = {}) {
       regionItem(it, at.get(it.id), { radius, width }, known.nodes?.get(it.id)),
     );
     const taken = places.map((it) => roomOf(it, radius));
-    const links = seen.links.map((it) =>
-      linkItem(
-        it,
-        it.ends.map((end) => at.get(end)),
-        radius,
-        taken,
-      ),
+    const ends = seen.links.map((it) => it.ends.map((end) => at.get(end)));
+    const links = seen.links.map((it, index) =>
+      linkItem(it, ends[index], radius, taken, ends.toSpliced(index, 1)),
     );
     picture.classList.toggle("crowded", links.length > CROWDED);
     picture.setAttribute("viewBox", `0 0 ${width} ${height}`);

@@ -76,13 +76,19 @@ const overlap = (one, other) =>
   Math.max(0, Math.min(one.right, other.right) - Math.max(one.left, other.left)) *
   Math.max(0, Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top));
 
-const SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74];
+/** Whether the straight line through two places has corners of the box on both sides. */
+function crosses([from, to], { left, right, top, bottom }) {
+  const side = (x, y) => (to.x - from.x) * (y - from.y) > (to.y - from.y) * (x - from.x);
+  return new Set([left, right].flatMap((x) => [side(x, top), side(x, bottom)])).size > 1;
+}
+
+const SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.2, 0.8];
 
 /**
  * The share of a line at which words are least in the way of what is there, and whether they are in
- * its way at all. Takes that room.
+ * its way at all. Takes that room. If it can, it also avoids the `others`, each a link's two ends.
  */
-export function roomFor(lines, from, to, taken) {
+export function roomFor(lines, from, to, taken, others = []) {
   const { width, height } = sizeOf(lines);
   const tried = SHARES.map((share) => {
     const { x, y } = between(from, to, share);
@@ -92,10 +98,13 @@ export function roomFor(lines, from, to, taken) {
       top: y - height / 2,
       bottom: y + height / 2,
     };
-    return { share, box, lost: taken.reduce((sum, it) => sum + overlap(box, it), 0) };
+    const lost = taken.reduce((sum, it) => sum + overlap(box, it), 0);
+    return { share, box, lost, crossed: others.filter((it) => crosses(it, box)).length };
   });
-  const best = tried.reduce((one, other) => (other.lost < one.lost ? other : one));
-  const fits = best.lost < (width * height) / 8;
+  const [best] = tried
+    .filter((it) => it.lost < (width * height) / 8)
+    .sort((one, other) => one.crossed - other.crossed || one.lost - other.lost);
+  const fits = Boolean(best);
   if (fits) taken.push(best.box);
   return { share: fits ? best.share : 0.5, fits };
 }

@@ -20,11 +20,11 @@ const LETTERS_MAX = 24;
 const LINES_BESIDE = 3;
 const isBeside = ({ names }) => names === "left" || names === "right";
 
-export function linkItem({ id, words, cut, ends, off }, [from, to], radius, taken) {
+export function linkItem({ id, words, cut, ends, off }, [from, to], radius, taken, others) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const way = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
   const [start, end] = [between(from, to, radius / length), between(to, from, radius / length)];
-  const room = words.length ? roomFor(words, start, end, taken) : { share: 0.5 };
+  const room = words.length ? roomFor(words, start, end, taken, others) : { share: 0.5 };
   const share = off ? besides(off, ends, length - 2 * radius) : room.share;
   const lines = room.fits ? words : [];
   const isCut = cut[0] && cut[1];

@@ -34,17 +34,24 @@ const STATES = {
 const OLD_MAX = 2;
 
 /** A row for each material that a region knows, and a cell for each region. */
-export function matrix(life, spans) {
+export function matrix(life, spans, regions = []) {
   const known = life.materials.filter((id) => spans.some((it) => it && materialIn(it, id)));
   const rows = known.map((id) => {
     const author = spans.find((it) => it?.snapshot.author);
     const told = materialIn(author, id) ?? spans.map((it) => materialIn(it, id)).find(Boolean);
+    const isAwaited = (place) =>
+      told.state === "PENDING_MULTI_REGION_IMPORT_AND_ROTATION" &&
+      author?.snapshot.external &&
+      author.snapshot.replicas[regions[place]] &&
+      !author.snapshot.reported?.[regions[place]]?.includes(id);
     return {
       id,
       name: materialName(life, id),
       state: told.state,
       words: STATES[told.state] ?? told.state,
-      cells: spans.map((span) => cell(span, id)),
+      cells: spans
+        .map((span) => cell(span, id))
+        .map((it, place) => (it === "has" && isAwaited(place) ? "unacknowledged" : it)),
       notes: spans.map((span) => notes(materialIn(span, id), told)),
     };
   });

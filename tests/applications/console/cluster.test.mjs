@@ -40,7 +40,7 @@ test("a region has imported what it was missing, and the primary hears of it onc
   await page.waitForURL(/key=/);
   await page.getByText("All actions").click();
   await page.getByRole("button", { name: `Import new key material: only into ${US}` }).click();
-  await table(page, /M2.*present(missing){2}/);
+  await table(page, /M2.*imported(missing){2}/);
   const headline = (name) => page.getByRole("heading", { name, level: 1 });
   const pending = headline(`half: The next rotation waits for ${AP} and ${EU} to import`);
   await pending.locator(".sign.soft").waitFor();
@@ -56,9 +56,14 @@ test("a region has imported what it was missing, and the primary hears of it onc
     "because the link between them is cut.";
   await says(page, sentence);
   await headline(`half: ${sentence}`).locator(".sign.bad").waitFor();
+  await table(page, /M2.*ROTATION(imported){2}not acknowledgedimported$/);
+  await page.getByRole("link", { name: "Key details" }).click();
+  const pendingMaterial = /Pending material[0-9a-f]{64}.*PENDING_MULTI_REGION_IMPORT_AND_ROTATIONimported/;
+  await page.locator(".key-regions .card", { hasText: pendingMaterial }).nth(2).waitFor();
+  await page.goBack();
   const healed = performance.now();
   await page.getByRole("button", { name: "End all" }).click();
-  await table(page, /M2.*PENDING_ROTATION(present){3}/);
+  await table(page, /M2.*PENDING_ROTATION(imported){3}/);
   console.log(`ready for the rotation ${Math.round(performance.now() - healed)} ms after healing`);
   await headline("All regions are in sync").waitFor();
   await event(page, `${EU} imported M2 of half`).first().waitFor();
@@ -125,23 +130,23 @@ async function rotateAcrossCut(name, cut) {
   await page.getByLabel("Alias").fill(name);
   await button(page, "Create").click();
   await page.getByRole("heading", { name, level: 2 }).waitFor();
-  await table(page, /M1current.*(present){3}/);
+  await table(page, /M1current.*(imported){3}/);
 
   const link = page.getByRole("button", { name: `${US} – ${AP}` });
   await cut(page, ...(await middle(link)));
   await page.locator(".active li", { hasText: "cut" }).waitFor();
 
   await page.getByRole("button", { name: "Import new key material everywhere" }).click();
-  await table(page, /M2.*PENDING_MULTI_REGION_IMPORT_AND_ROTATION(present){2}missingID not replicated/);
+  await table(page, /M2.*PENDING_MULTI_REGION_IMPORT_AND_ROTATION(imported){2}missingID not replicated/);
   await page.getByRole("button", { name: "Rotate to M2", disabled: true }).waitFor();
   await page.locator(".buttons").getByText(`${AP} must import the key material first.`).waitFor();
   await says(page, `waits for ${AP} to import the new key material`);
   await page.locator(".life", { hasText: AP }).locator(".late").first().waitFor();
   await page.getByRole("row", { name: `${US} – ${AP} cut; 1 key waiting` }).waitFor();
   await page.getByRole("button", { name: "End all" }).click();
-  await table(page, /M2.*PENDING_ROTATION(present){3}/);
+  await table(page, /M2.*PENDING_ROTATION(imported){3}/);
   await button(page, "Rotate to M2").click();
-  await table(page, /M2current.*(present){3}/);
+  await table(page, /M2current.*(imported){3}/);
   assert.deepEqual(page.complaints, []);
 }
 

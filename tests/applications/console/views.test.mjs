@@ -98,7 +98,7 @@ test("a paused list stands still, and the console's own reads are hidden", async
   await page.getByRole("main").getByRole("link", { name: "Requests" }).click();
   await row(page, /ReplicateKey/).waitFor();
   assert.equal(await row(page, /GetKeyPolicy/).count(), 0);
-  await page.getByLabel("Console reads").check();
+  await page.getByLabel("Meridian's lookups").check();
   await row(page, /eu-west-1.*\(console\) GetKeyPolicy/).waitFor();
 
   await button(page, "Pause").click();

@@ -15,7 +15,7 @@ test("one sees everything and can break nothing", async () => {
   await page.getByText("Fault injection is not available: set allow_chaos").waitFor();
   await page.getByLabel("Alias").fill("safe");
   await button(page, "Create").click();
-  await page.locator(".key table", { hasText: /M1current.*(present){2}/ }).waitFor();
+  await page.locator(".key table", { hasText: /M1current.*(imported){2}/ }).waitFor();
   await event(page, "received its replica of safe").waitFor();
   await page.getByRole("button", { name: `Node ${US}/1 is the leader` }).press("Enter");
 

@@ -43,11 +43,7 @@ export function materials(cluster) {
       const bytes = freshMaterial();
       const into = { ...to, bytes };
       try {
-        const id = await importMaterial(cluster, { ...into, isNew: true }).catch((error) => {
-          if (error.isDefinite !== false) throw error;
-          // If the region has the bytes although it did not say so, it takes them once more.
-          return importMaterial(cluster, { ...into, isNew: false });
-        });
+        const id = await importMaterial(cluster, { ...into, isNew: true });
         kept.set(id, bytes);
         return id;
       } catch (error) {

@@ -12,8 +12,6 @@ import { performing } from "#page/live/performing.js";
 
 /** Buttons that stand in front, at most. */
 const NEXT_MAX = 4;
-/** These go on after their answer. */
-const GO_ON = ["RotateKeyOnDemand", "ReplicateKey", "UpdatePrimaryRegion"];
 
 /** Actions on keys. `draw(cluster, life)` shows those of a key, if it is not the past that is shown. */
 export function keyActions({ api, look, act, tell }) {
@@ -51,7 +49,7 @@ export function keyActions({ api, look, act, tell }) {
 
   function press({ words, calls }) {
     if (!all.open || !copying.checked) {
-      const done = GO_ON.includes(calls[0].type) ? "Started." : undefined;
+      const done = calls[0].type === "UpdatePrimaryRegion" ? "Started." : undefined;
       return act(`${nameOf(life)}: ${words}`, () => perform.run(calls), done);
     }
     const texts = copies(cluster, calls, location.origin);

@@ -130,8 +130,12 @@ async function regionDetails(api, key, region) {
           : muted("none"),
       failure,
     );
-  const [described, aliases, tags, grants, policy] = await Promise.all([
-    call("DescribeKey")().catch((error) => ({ error })),
+  const describing = call("DescribeKey")().catch((error) => ({ error }));
+  const [described, pending, aliases, tags, grants, policy] = await Promise.all([
+    describing,
+    describing
+      .then((it) => it.KeyMetadata?.CurrentKeyMaterialId && pendingMaterial(call("ListKeyRotations")))
+      .catch(failure),
     listOf(allPages(call("ListAliases"), "Aliases", 100), (it) => copyable(it.AliasArn)),
     listOf(allPages(call("ListResourceTags"), "Tags", 50), (it) =>
       element("code", {}, `${it.TagKey}=${it.TagValue}`),
@@ -144,6 +148,7 @@ async function regionDetails(api, key, region) {
     heading(region, metadata && stateTags(metadata)),
     facts([
       ...(metadata ? metadataFacts(metadata) : [fact("Key", failure(described.error))]),
+      ["Pending material", pending],
       ["Aliases", aliases],
       ["Tags", tags],
       ["Grants", grants],
@@ -152,6 +157,23 @@ async function regionDetails(api, key, region) {
     policy,
   ];
   return { metadata, content };
+}
+
+/**
+ * The key material that waits for a rotation, if there is one.
+ * @param {(input: object) => Promise<any>} listRotations
+ */
+async function pendingMaterial(listRotations) {
+  const IncludeKeyMaterial = "ALL_KEY_MATERIAL";
+  const all = await allPages((it) => listRotations({ ...it, IncludeKeyMaterial }), "Rotations", 1000);
+  const pending = all.find((it) => it.KeyMaterialState?.startsWith("PENDING"));
+  if (!pending) return undefined;
+  const { KeyMaterialId, KeyMaterialState, ImportState } = pending;
+  return [
+    copyable(KeyMaterialId),
+    element("div", {}, element("code", {}, KeyMaterialState)),
+    ImportState && (ImportState === "IMPORTED" ? tag("good", "imported") : tag("bad", "missing")),
+  ];
 }
 
 /** @type {(name: string, value: unknown) => [string, unknown]} */

@@ -3,6 +3,7 @@
 import { input } from "#page/operations.js";
 import { list } from "#page/words.js";
 import { materials } from "#page/live/importing.js";
+import { withRetries } from "#page/live/retries.js";
 
 /** Nobody is told of shorter waits. */
 const LATE_MS = 700;
@@ -12,22 +13,51 @@ const LATE_MS = 700;
  * says what is waited for.
  */
 export function performing(api, until, tell) {
-  const made = materials(api);
+  const retrying = withRetries(api, tell);
+  const made = materials(retrying);
+
+  const spanIn = (cluster, key, region) =>
+    cluster.keys.get(key)?.spans[cluster.regions.indexOf(region)]?.at(-1);
 
   /** What a region says of a key now. */
   const heard =
     ({ region, key, material }) =>
     (cluster) => {
-      const span = cluster.keys.get(key)?.spans[cluster.regions.indexOf(region)]?.at(-1);
+      const span = spanIn(cluster, key, region);
       if (span?.to_ms !== Infinity || span.state === "Creating") return false;
       return !material || span.snapshot.materials.some((it) => it.id === material);
     };
 
+  async function waitFor(awaited, holds) {
+    const timer = setTimeout(() => tell(`Waiting for ${awaited}…`), LATE_MS);
+    await until(holds);
+    clearTimeout(timer);
+  }
+
+  /** Resolves once no region encrypts with the old key material. */
+  async function rotate(call, account) {
+    const { type, region, key } = call;
+    let old;
+    await until((cluster) => (old = spanIn(cluster, key, region)));
+    const hasSwitched = (cluster, name) => spanIn(cluster, key, name)?.current !== old.current;
+    let hasRotated = false;
+    const switched = until((cluster) => (hasRotated = hasSwitched(cluster, region)));
+    await retrying.kms(region, type, input(call), account, () => hasRotated);
+    tell(`Waiting for the rotation in ${region}…`);
+    await switched;
+    await waitFor("the rotation to reach every replica", (cluster) => {
+      const replicas = spanIn(cluster, key, region)?.snapshot.replicas ?? {};
+      return Object.keys(replicas).every((it) => hasSwitched(cluster, it));
+    });
+    return {};
+  }
+
   async function perform(call) {
     const { type, region, key, material, isNew } = call;
     const [account, id] = key?.split("/") ?? [];
+    if (type === "RotateKeyOnDemand") return rotate(call, account);
     if (type !== "ImportKeyMaterial") {
-      return { answer: await api.kms(region, type, input(call), account) };
+      return { answer: await retrying.kms(region, type, input(call), account) };
     }
     const to = { region, account, key: id };
     return { material: isNew ? await made.create(to) : await made.repeat(material, to) };
@@ -72,6 +102,9 @@ export function performing(api, until, tell) {
           }
         }),
       );
+      for (const { to } of calls.filter((it) => it.type === "ReplicateKey")) {
+        await waitFor(`the replica in ${to}`, heard({ region: to, key: known.key }));
+      }
       return known.key;
     },
   };

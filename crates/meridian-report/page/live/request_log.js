@@ -52,10 +52,6 @@ export function contextPairs(context = {}) {
   return Object.entries(context).map(([name, value]) => `${name}=${value}`);
 }
 
-/** @param {RequestRecord} record */
-const isConsoleRead = ({ client, operation = "" }) =>
-  client === "console" && /^(Describe|List|GetKeyPolicy)/.test(operation);
-
 /**
  * @param {RequestRecord[]} records
  * @param {Place & { showsOwnReads?: boolean }} filters
@@ -74,7 +70,7 @@ export function filtered(records, { filter, region, result, showsOwnReads }, clu
       .join("\n");
   return records.filter(
     (it) =>
-      (showsOwnReads || !isConsoleRead(it)) &&
+      (showsOwnReads || !it.lookup) &&
       (!region || it.region === region) &&
       (!result || result === (hasFailed(it) ? "failed" : "succeeded")) &&
       (!matches || matches(text(it))),

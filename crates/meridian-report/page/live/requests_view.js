@@ -80,7 +80,7 @@ export function requestsView(api, look, redraw) {
         "div",
         { class: "filters" },
         [search.element, region.element, result.element],
-        element("label", {}, ownReads, " Console reads"),
+        element("label", {}, ownReads, " Meridian's lookups"),
         pause,
       ),
       [notes, rows.element, empty, more],

@@ -8,7 +8,7 @@
  * @property {(method: string, path: string) => Promise<any>} administer
  * @property {(path: string, signal: AbortSignal) => Promise<Response>} open
  *
- * @typedef {Error & { status?: number, code?: string, requestId?: string }} CallError
+ * @typedef {Error & { status?: number, code?: string, requestId?: string, isDefinite?: boolean }} CallError
  */
 
 /**
@@ -39,6 +39,7 @@
  * @property {string} [caller]
  * @property {string} [user_agent]
  * @property {string} [client]
+ * @property {boolean} [lookup] A read by the console, the `meridian` command or a fixture.
  * @property {string} [operation]
  * @property {string} [key_id]
  * @property {string} [key_arn]

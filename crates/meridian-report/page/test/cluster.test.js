@@ -4,6 +4,7 @@ import { after, before, test } from "node:test";
 import { Cluster } from "../../../../clients/javascript/index.js";
 import { cluster } from "../live/cluster.js";
 import { materials } from "../live/importing.js";
+import { withRetries } from "../live/retries.js";
 
 const [US, EU] = ["us-east-1", "eu-west-1"];
 
@@ -20,7 +21,7 @@ before(async () => {
 after(() => running.stop());
 
 test("a key rotates once every region has the same new material", async () => {
-  const made = materials(page);
+  const made = materials(withRetries(page, () => {}));
   const { KeyMetadata } = await page.kms(US, "CreateKey", {
     Origin: "EXTERNAL",
     MultiRegion: true,

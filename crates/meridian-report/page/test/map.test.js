@@ -3,7 +3,8 @@ import { test } from "node:test";
 
 import { learn, nothing } from "../cluster_state.js";
 import { nodesOf } from "../live/nodes.js";
-import { between, layout } from "../map_layout.js";
+import { between, layout, roomOf, sizeOf } from "../map_layout.js";
+import { linkItem } from "../map_shapes.js";
 import { scene, sceneWords } from "../scene.js";
 
 const [US, EU, AP] = ["us-east-1", "eu-west-1", "ap-southeast-2"];
@@ -106,6 +107,25 @@ test("regions have places of their own on the map", () => {
     }
   }
   assert.deepEqual(between({ x: 0, y: 0 }, { x: 10, y: 20 }, 0.5), { x: 5, y: 10 });
+});
+
+test("the label of a link does not lie on another link", () => {
+  for (const [count, width] of [[4, 330], [4, 520], [5, 520]]) {
+    const { places, radius } = layout(count, width);
+    const links = places.flatMap((from, at) => places.slice(at + 1).map((to) => [from, to]));
+    for (const [at, ends] of links.entries()) {
+      const others = links.toSpliced(at, 1);
+      const taken = places.map((it) => roomOf(it, radius));
+      const cut = { words: ["cut"], cut: [true, true] };
+      const { middle, lines } = linkItem(cut, ends, radius, taken, others);
+      assert.deepEqual(lines, ["cut"]);
+      const size = sizeOf(lines);
+      const isCovered = ({ x, y }) =>
+        Math.abs(x - middle.x) < size.width / 2 && Math.abs(y - middle.y) < size.height / 2;
+      const points = (link) => Array.from({ length: 100 }, (_, it) => between(...link, it / 100));
+      assert.ok(!others.flatMap(points).some(isCovered), `link ${at} of ${count} regions`);
+    }
+  }
 });
 
 test("a node is behind if it lacks what another one had a while ago", () => {

@@ -46,6 +46,16 @@ test("the table says which region lacks a material", () => {
   );
 });
 
+test("the table marks an import until the primary has its acknowledgement", () => {
+  for (const [reported, expected] of [[false, "unacknowledged"], [true, "has"]]) {
+    const { known, life, spans } = cluster({ held: true, reported });
+    assert.deepEqual(
+      matrix(life, spans, known.regions).map((row) => row.cells),
+      [["has", "has"], ["has", expected]],
+    );
+  }
+});
+
 test("the headline has the first sentence of a key at any moment, and a cross only for a problem", () => {
   const { known } = cluster({ held: true });
   for (const [at, level] of ["waiting", "problem", "ok"].entries()) {

@@ -45,7 +45,7 @@ test("requests are filtered by words, alias, region and result", () => {
   const records = [
     record(1, { operation: "Encrypt", region: US, key_arn, encryption_context: { a: "B" } }),
     record(2, { operation: "Decrypt", region: EU, result: "X", reason: { text: "a policy" } }),
-    record(3, { operation: "ListKeys", region: US, client: "console" }),
+    record(3, { operation: "WatchKeySet", region: US, client: "cli", lookup: true }),
   ];
   const known = cluster(saw(KEY, ["alias/orders"]));
   const found = (filters) => filtered(records, filters, known).map((it) => it.time_ms);

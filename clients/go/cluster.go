@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -102,6 +103,20 @@ func (c *Cluster) Close() error {
 // Endpoint returns the URL of the cluster endpoint, which serves all regions.
 func (c *Cluster) Endpoint() string { return c.endpoint }
 
+// GRPCTarget returns the cluster endpoint as host:port, for grpc.NewClient.
+func (c *Cluster) GRPCTarget() string {
+	// A cluster has reported this URL or responded at it, so it is valid.
+	endpoint, _ := url.Parse(c.endpoint)
+	switch {
+	case endpoint.Port() != "":
+		return endpoint.Host
+	case endpoint.Scheme == "https":
+		return endpoint.Host + ":443"
+	default:
+		return endpoint.Host + ":80"
+	}
+}
+
 // Regions returns the regions that the cluster started with.
 func (c *Cluster) Regions() []string { return slices.Clone(c.regions) }
 
@@ -175,9 +190,18 @@ type ImportedKey struct {
 	Material []byte   // 32 bytes. Default: random.
 }
 
+// Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.
+const keyTimeout = 20 * time.Minute
+
 // CreateImportedKey creates a multi-Region key, imports its material in each of its regions, and
-// returns its ID once it is enabled in all.
+// returns its ID once it is enabled in all. It fails the test with the cause after 20 minutes.
 func (c *Cluster) CreateImportedKey(t testing.TB, key ImportedKey) string {
+	t.Helper()
+	return c.CreateImportedKeyTimeout(t, key, keyTimeout)
+}
+
+// CreateImportedKeyTimeout is like [Cluster.CreateImportedKey] with another timeout.
+func (c *Cluster) CreateImportedKeyTimeout(t testing.TB, key ImportedKey, timeout time.Duration) string {
 	t.Helper()
 	check(t, c.checkOpen())
 	regions := key.Regions
@@ -185,7 +209,7 @@ func (c *Cluster) CreateImportedKey(t testing.TB, key ImportedKey) string {
 		regions = c.regions
 	}
 	cmd := command("key", "create", "--output=json", "--origin=external", "--multi-region",
-		"--endpoint="+c.endpoint, "--region="+regions[0])
+		"--endpoint="+c.endpoint, "--region="+regions[0], fmt.Sprintf("--timeout=%dms", timeout.Milliseconds()))
 	for _, replica := range regions[1:] {
 		cmd.Args = append(cmd.Args, "--replicate-to="+replica)
 	}
@@ -199,6 +223,7 @@ func (c *Cluster) CreateImportedKey(t testing.TB, key ImportedKey) string {
 		cmd.Stdin = bytes.NewReader(key.Material)
 	}
 	cmd.Env = credentialVariables(c.options.clientCredentials()).apply(cmd.Env)
+	cmd.Env = append(cmd.Env, "MERIDIAN_CLIENT=fixture")
 	var created struct {
 		KeyID string `json:"key_id"`
 	}

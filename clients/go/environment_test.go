@@ -38,6 +38,7 @@ func TestEnvironReplacesTheUsersCredentials(t *testing.T) {
 		environ[name] = value
 	}
 	equal(t, "endpoint", environ["AWS_ENDPOINT_URL_KMS"], meridian.Endpoint())
+	equal(t, "gRPC target", environ["MERIDIAN_GRPC_TARGET"], meridian.GRPCTarget())
 	equal(t, "access key", environ["AWS_ACCESS_KEY_ID"], "test")
 	equal(t, "session token", environ["AWS_SESSION_TOKEN"], "")
 	equal(t, "unrelated variable", environ["UNRELATED"], "kept")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 )
@@ -37,17 +38,26 @@ func (c *Cluster) Inject(t testing.TB, fault any) *Fault {
 	return injected
 }
 
-// Cut partitions the network between two regions. Clients still reach both.
+// Cut partitions the network between two regions or nodes. Clients still reach both.
 func (c *Cluster) Cut(t testing.TB, one, other string) *Fault {
 	t.Helper()
 	link := object{"from": one, "to": other, "both_directions": true}
 	return c.Inject(t, object{"link": link, "cut": object{}})
 }
 
-// Crash crashes a region. It restarts from its disks when the fault ends.
+// Crash crashes a region, or the node "REGION/ID" or "REGION/leader". It restarts from its disks when
+// the fault ends.
 func (c *Cluster) Crash(t testing.TB, region string) *Fault {
 	t.Helper()
-	return c.Inject(t, object{"region": region, "crash": object{}})
+	return c.Inject(t, object{regionOrNode(region): region, "crash": object{}})
+}
+
+// regionOrNode returns the field of a fault that takes this name.
+func regionOrNode(name string) string {
+	if strings.Contains(name, "/") {
+		return "node"
+	}
+	return "region"
 }
 
 // Calls selects the KMS requests that a fault affects.
@@ -81,10 +91,10 @@ func (c *Cluster) LoseAnswers(t testing.TB, calls Calls) *Fault {
 	return c.Inject(t, calls.fault("lose", object{}))
 }
 
-// Stale makes reads in a region lag behind writes, but never to before the fault started.
+// Stale makes reads in a region or at a node lag behind writes, but never to before the fault started.
 func (c *Cluster) Stale(t testing.TB, region string, by time.Duration) *Fault {
 	t.Helper()
-	return c.Inject(t, object{"region": region, "stale": object{"by_ms": by.Milliseconds()}})
+	return c.Inject(t, object{regionOrNode(region): region, "stale": object{"by_ms": by.Milliseconds()}})
 }
 
 // SetProfile sets the replication lag: "instant", "aws-typical", "aws-worst" or "adversarial".

@@ -3,6 +3,7 @@ package meridiantest_test
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,4 +59,24 @@ func TestInvalidFaultFailsWithItsCause(t *testing.T) {
 	meridian := meridiantest.New(t)
 	failsWith(t, "mars-1", func(t testing.TB) { meridian.Cut(t, us, "mars-1") })
 	failsWith(t, "no such", func(t testing.TB) { meridian.SetProfile(t, "no such") })
+}
+
+func TestFaultCanNameNode(t *testing.T) {
+	meridian := meridiantest.New(t)
+	meridian.Stale(t, eu+"/2", time.Second)
+	meridian.Crash(t, eu+"/leader")
+	var active struct{ Faults []struct{ Node string } }
+	meridian.Request(t, http.MethodGet, "/chaos/faults", nil, &active)
+	equal(t, "faults", len(active.Faults), 2)
+	for _, fault := range active.Faults {
+		equal(t, "node without its ID", strings.TrimRight(fault.Node, "123"), eu+"/")
+	}
+}
+
+func TestKeyTimesOutAcrossCut(t *testing.T) {
+	meridian := meridiantest.New(t)
+	meridian.Cut(t, us, eu)
+	failsWith(t, "timed out", func(t testing.TB) {
+		meridian.CreateImportedKeyTimeout(t, meridiantest.ImportedKey{}, time.Second)
+	})
 }

@@ -11,6 +11,8 @@ const { acquire } = require('./pool.cjs')
 const { send } = require('./transport.cjs')
 
 const CREDENTIALS = { accessKeyId: 'test', secretAccessKey: 'test' }
+// Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.
+const KEY_TIMEOUT_MS = 20 * 60_000
 
 /**
  * @typedef {import('./index.cjs').Options} Options
@@ -53,6 +55,11 @@ class Cluster {
     return Cluster.start({ ...options, reuse: true })
   }
 
+  get grpcTarget() {
+    const { protocol, hostname, port } = new URL(this.endpoint)
+    return `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`
+  }
+
   /** @param {boolean} realAws */
   async #variables(realAws) {
     try {
@@ -62,7 +69,8 @@ class Cluster {
       // A cluster that runs elsewhere needs no program here.
       if (!(error instanceof ProgramNotFound)) throw error
       if (!realAws) process.emitWarning(`your real AWS credentials stay in effect: ${error.message}`)
-      return { AWS_ENDPOINT_URL_KMS: this.endpoint, MERIDIAN_ENDPOINT: this.endpoint }
+      const { endpoint, grpcTarget } = this
+      return { AWS_ENDPOINT_URL_KMS: endpoint, MERIDIAN_ENDPOINT: endpoint, MERIDIAN_GRPC_TARGET: grpcTarget }
     }
   }
 
@@ -110,17 +118,19 @@ class Cluster {
     await this.request('POST', '/clock/advance', { seconds: ms / 1000, region })
   }
 
-  /** @param {{ regions?: readonly string[], alias?: string, material?: Uint8Array }} key */
-  async createImportedKey({ regions = this.regions, alias, material } = {}) {
+  /** @param {{ regions?: readonly string[], alias?: string, material?: Uint8Array, timeoutMs?: number }} key */
+  async createImportedKey({ regions = this.regions, alias, material, timeoutMs = KEY_TIMEOUT_MS } = {}) {
     const [primary, ...replicas] = regions
     const flags = [`--endpoint=${this.endpoint}`, '--output=json', `--region=${primary}`]
     flags.push('--origin=external', '--multi-region', ...replicas.map((it) => `--replicate-to=${it}`))
+    flags.push(`--timeout=${Math.round(timeoutMs)}ms`)
     if (alias) flags.push(`--alias=${alias}`)
     // Node.js gives a child a socket as its standard input, which cannot be opened as /dev/stdin.
     const file = material && join(temporaryDirectory(), 'material')
     try {
       if (file) writeFileSync(file, material, { mode: 0o600 })
-      return (await runJson(['key', 'create', ...flags, `--material=${file ?? 'random'}`])).key_id
+      const env = { ...process.env, MERIDIAN_CLIENT: 'fixture' }
+      return (await runJson(['key', 'create', ...flags, `--material=${file ?? 'random'}`], env)).key_id
     } finally {
       if (file) rmSync(file, { force: true })
     }
@@ -148,7 +158,7 @@ class Cluster {
 
   /** @param {string} region */
   crash(region) {
-    return this.fault({ region, crash: {} })
+    return this.fault({ ...regionOrNode(region), crash: {} })
   }
 
   /**
@@ -172,7 +182,7 @@ class Cluster {
    * @param {number} byMs
    */
   stale(region, byMs) {
-    return this.fault({ region, stale: { by_ms: byMs } })
+    return this.fault({ ...regionOrNode(region), stale: { by_ms: byMs } })
   }
 
   /**
@@ -207,6 +217,11 @@ class Cluster {
   request(method, path, document, accept) {
     return send(method, this.endpoint + path, document, accept)
   }
+}
+
+/** @param {string} name */
+function regionOrNode(name) {
+  return name.includes('/') ? { node: name } : { region: name }
 }
 
 module.exports = { Cluster, MeridianError }

@@ -28,6 +28,8 @@ export interface Options {
 /** A multi-region test cluster with the AWS KMS API. */
 export class Cluster implements AsyncDisposable {
   readonly endpoint: string
+  /** The cluster endpoint as `host:port`, for a gRPC channel. */
+  readonly grpcTarget: string
   readonly regions: readonly string[]
 
   /**
@@ -58,21 +60,26 @@ export class Cluster implements AsyncDisposable {
   /**
    * Creates a multi-Region key, imports 32 bytes in each region, and returns its ID once it is
    * enabled in all. The first region is the primary. By default the key is in all regions, and its
-   * material is random.
+   * material is random. Rejects with the cause after `timeoutMs`, by default 20 minutes.
    */
-  createImportedKey(key?: { regions?: readonly string[]; alias?: string; material?: Uint8Array }): Promise<string>
+  createImportedKey(key?: {
+    regions?: readonly string[]
+    alias?: string
+    material?: Uint8Array
+    timeoutMs?: number
+  }): Promise<string>
   /** Waits until all regions are in sync, by default for at most 30 seconds. */
   waitUntilRegionsAgree(timeoutMs?: number): Promise<void>
 
-  /** Partitions the network between two regions. Clients can still reach both. */
+  /** Partitions the network between two regions or nodes. Clients can still reach both. */
   cut(one: string, other: string): Promise<Fault>
-  /** Crashes a region. It restarts from its disks when the fault ends. */
+  /** Crashes a region, or the node `REGION/ID` or `REGION/leader`. It restarts from its disks when the fault ends. */
   crash(region: string): Promise<Fault>
   /** Fails requests with an error code, by default `ThrottlingException`. */
   refuse(region: string, some?: Some & { code?: string }): Promise<Fault>
   /** Drops responses. The requests still take effect. */
   loseAnswers(region: string, some?: Some): Promise<Fault>
-  /** Makes reads in a region lag by `byMs`, but never to before the fault started. */
+  /** Makes reads in a region or at a node lag by `byMs`, but never to before the fault started. */
   stale(region: string, byMs: number): Promise<Fault>
   /** Injects any fault, in the JSON format of `POST /chaos/faults`. */
   fault(fault: object): Promise<Fault>

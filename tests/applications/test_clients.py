@@ -60,6 +60,17 @@ def test_javascript_gets_clean_clusters_of_meridian_test():
     assert "# pass 2" in said
 
 
+@pytest.mark.parametrize(
+    "profile", ["instant", pytest.param("aws-typical", marks=pytest.mark.slow)]
+)
+def test_the_example_of_the_guide_uses_a_cluster_of_meridian_test(profile, tmp_path):
+    guide = (CLIENTS.parent / "docs/guide/clients.md").read_text()
+    example = guide.split("```python\n")[1].split("```")[0]
+    command = (binary(), "test", f"--profile={profile}", "--", sys.executable, "-c", example)
+    said = run(command, tmp_path, PYTHONPATH=str(CLIENTS / "python/src"))
+    assert "your application survives" in said
+
+
 def run_project(directory, source, *options, runner=(), **variables):
     (directory / "test_project.py").write_text(textwrap.dedent(source))
     command = (*runner, *PYTEST[:-1], *options)

@@ -118,3 +118,24 @@ test('waiting for the regions says why they do not agree', async (t) => {
   await meridian.waitUntilRegionsAgree()
   await ownClient(meridian, { region: EU }).describeKey({ KeyId })
 })
+
+test('a key that is not ready in time names the region', async (t) => {
+  const meridian = await clusterOf(t)
+  await meridian.cut(US, EU)
+  await assert.rejects(meridian.createImportedKey({ regions: [EU, US], timeoutMs: 1000 }), /timed out.*eu-west-1/)
+})
+
+test('a fault can name a node', async (t) => {
+  const meridian = await clusterOf(t)
+  await meridian.stale(`${US}/2`, 100)
+  await meridian.crash(`${EU}/leader`)
+  const { faults } = await meridian.request('GET', '/chaos/faults')
+  assert.match(faults.map((it) => it.node).toSorted().join(), /^eu-west-1\/\d,us-east-1\/2$/)
+})
+
+test('the gRPC target is a host and a port', async (t) => {
+  const meridian = await clusterOf(t)
+  assert.equal(`http://${meridian.grpcTarget}`, meridian.endpoint)
+  assert.equal(process.env.MERIDIAN_GRPC_TARGET, meridian.grpcTarget)
+  assert.equal(new Cluster('https://localhost/', [US]).grpcTarget, 'localhost:443')
+})

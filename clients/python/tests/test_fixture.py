@@ -100,6 +100,26 @@ def test_a_key_has_the_given_material_in_its_regions(meridian):
         meridian.create_imported_key(material=b"short")
 
 
+def test_a_key_that_is_not_ready_in_time_names_the_region(meridian):
+    with meridian.cut(US, EU), pytest.raises(MeridianError, match=f"timed out.*{EU}"):
+        meridian.create_imported_key([EU, US], timeout=1)
+
+
+@pytest.mark.parametrize("node", ["leader", "2"])
+def test_a_fault_can_name_a_node(meridian, node):
+    meridian.stale(f"{US}/{node}", 100)
+    meridian.crash(f"{EU}/{node}")
+    faults = meridian.request("GET", "/chaos/faults")["faults"]
+    assert {it["node"].rstrip("123") for it in faults} == {f"{US}/", f"{EU}/"}
+
+
+def test_the_grpc_target_is_a_host_and_a_port(meridian):
+    assert f"http://{meridian.grpc_target}" == meridian.endpoint
+    assert os.environ["MERIDIAN_GRPC_TARGET"] == meridian.grpc_target
+    for url, target in ("https://localhost/", "localhost:443"), ("http://[::1]", "[::1]:80"):
+        assert Cluster(endpoint=url).grpc_target == target
+
+
 def test_waiting_for_the_regions_says_why_they_do_not_agree(meridian):
     us, eu = own_client(meridian, US), own_client(meridian, EU)
     key = us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
@@ -118,9 +138,10 @@ def test_without_the_program_a_running_cluster_is_used_with_a_warning(monkeypatc
     monkeypatch.setattr(command, "program", program)
     with (
         pytest.warns(UserWarning, match="real AWS credentials.*no program"),
-        Cluster(endpoint=meridian.endpoint).environment(),
+        Cluster(endpoint=meridian.endpoint).environment() as variables,
     ):
         own_client(meridian)
+        assert variables["MERIDIAN_GRPC_TARGET"] == meridian.grpc_target
 
 
 def test_environments_may_end_in_any_order(meridian):

@@ -4,11 +4,15 @@ use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
+use ureq::http::Uri;
 
 use crate::process::{meridian, run_json};
 use crate::source::Source;
 use crate::transport::{elements, send, text};
 use crate::{Builder, Environment, Error};
+
+/// Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.
+const KEY_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// A multi-region test cluster with the AWS KMS API, usable until this is dropped.
 #[derive(Debug)]
@@ -68,6 +72,20 @@ impl Cluster {
     /// The URL of the cluster endpoint, which serves all regions.
     pub fn endpoint(&self) -> &str {
         &self.endpoint
+    }
+
+    /// The cluster endpoint as `host:port`, for a gRPC channel.
+    ///
+    /// # Errors
+    /// `MERIDIAN_ENDPOINT` is not a URL.
+    pub fn grpc_target(&self) -> Result<String, Error> {
+        let invalid = || Error::Refused(format!("{:?} is not a URL", self.endpoint));
+        let url: Uri = self.endpoint.parse().map_err(|_| invalid())?;
+        let port = url.port_u16().unwrap_or(match url.scheme_str() {
+            Some("https") => 443,
+            _ => 80,
+        });
+        Ok(format!("{}:{port}", url.host().ok_or_else(invalid)?))
     }
 
     /// The regions that it started with.
@@ -137,12 +155,26 @@ impl Cluster {
     /// and returns its ID once it is enabled in all. The first region is the primary.
     ///
     /// # Errors
-    /// A region is unknown, or a request fails.
+    /// A region is unknown, a request is rejected, or the key is not ready after 20 minutes.
     pub fn create_imported_key(
         &self,
         regions: &[&str],
         alias: Option<&str>,
         material: Option<&[u8; 32]>,
+    ) -> Result<String, Error> {
+        self.create_imported_key_timeout(regions, alias, material, KEY_TIMEOUT)
+    }
+
+    /// As [`Cluster::create_imported_key`], with another timeout.
+    ///
+    /// # Errors
+    /// As [`Cluster::create_imported_key`]. After the timeout, the error says what it waited for.
+    pub fn create_imported_key_timeout(
+        &self,
+        regions: &[&str],
+        alias: Option<&str>,
+        material: Option<&[u8; 32]>,
+        timeout: Duration,
     ) -> Result<String, Error> {
         let Some((primary, replicas)) = regions.split_first() else {
             return Err(Error::Refused("a key needs at least one region".to_owned()));
@@ -152,6 +184,8 @@ impl Cluster {
         command.args(["--endpoint", &self.endpoint]);
         command.args(replicas.iter().map(|it| format!("--replicate-to={it}")));
         command.args(alias.map(|it| format!("--alias={it}")));
+        command.arg(format!("--timeout={}ms", timeout.as_millis()));
+        command.env("MERIDIAN_CLIENT", "fixture");
         let (file, stdin): (_, &[u8]) = match material {
             Some(bytes) => ("/dev/stdin", bytes),
             None => ("random", &[]),

@@ -22,7 +22,7 @@ impl Cluster {
         Ok(Fault { cluster: self, id })
     }
 
-    /// Partitions the network between two regions. Clients can still reach both.
+    /// Partitions the network between two regions or nodes. Clients can still reach both.
     ///
     /// # Errors
     /// The region is unknown.
@@ -31,12 +31,16 @@ impl Cluster {
         self.fault(&json!({"link": link, "cut": {}}))
     }
 
-    /// Crashes a region. It restarts from its disks when the fault ends.
+    /// Crashes a region, or the node `REGION/ID` or `REGION/leader`. It restarts from its disks
+    /// when the fault ends.
     ///
     /// # Errors
-    /// The region is unknown.
+    /// The region or node is unknown.
     pub fn crash(&self, region: &str) -> Result<Fault<'_>, Error> {
-        self.fault(&json!({"region": region, "crash": {}}))
+        self.fault(&match region.contains('/') {
+            true => json!({"node": region, "crash": {}}),
+            false => json!({"region": region, "crash": {}}),
+        })
     }
 
     /// Fails the first requests of an operation with `ThrottlingException`.

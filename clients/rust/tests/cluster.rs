@@ -18,6 +18,8 @@ fn application(meridian: &Cluster, arguments: &str) -> Option<Value> {
     let environment = meridian.environment().expect("`meridian env` works");
     assert_eq!(environment.set["MERIDIAN_ENDPOINT"], meridian.endpoint());
     assert_eq!(environment.set["AWS_ENDPOINT_URL_KMS"], meridian.endpoint());
+    let target = meridian.grpc_target().expect("the endpoint is a URL");
+    assert_eq!(environment.set["MERIDIAN_GRPC_TARGET"], target);
     let output = environment.apply(&mut command).output().expect("it runs");
     let document = || serde_json::from_slice(&output.stdout).expect("it prints JSON");
     output.status.success().then(document)
@@ -87,4 +89,15 @@ fn the_regions_agree_on_a_key_with_imported_material_unless_they_are_cut_off() {
     drop(cut);
     let timeout = Duration::from_secs(30);
     meridian.wait_until_regions_agree(timeout).unwrap();
+}
+
+#[test]
+fn a_key_is_created_after_a_crash_of_the_leader_and_times_out_across_a_cut() {
+    let meridian = Cluster::with_regions(&[US, EU]).unwrap();
+    let _leader = meridian.crash("us-east-1/leader").unwrap();
+    meridian.create_imported_key(&[US], None, None).unwrap();
+    let _cut = meridian.cut(US, EU).unwrap();
+    let key = meridian.create_imported_key_timeout(&[US, EU], None, None, Duration::from_secs(1));
+    let error = key.unwrap_err().to_string();
+    assert!(error.contains("timed out"), "{error}");
 }

@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 import warnings
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import TracebackType
 from typing import Any
+from urllib.parse import urlsplit
 
 import boto3
 from botocore.config import Config
@@ -18,11 +19,20 @@ from botocore.utils import parse_timestamp
 from meridian_kms.command import ClusterProcess, ProgramNotFound, run_json
 from meridian_kms.command import MeridianError as MeridianError
 from meridian_kms.command import program as program
-from meridian_kms.environment import AwsSettings, Variables, only_kms, overridden
+from meridian_kms.environment import (
+    AwsSettings,
+    Variables,
+    only_kms,
+    overridden,
+    user_environment,
+    variables_of,
+)
 from meridian_kms.transport import CALL_S, send
 from meridian_kms.transport import signed as signed
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-2")
+# Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.
+KEY_TIMEOUT_S = 20 * 60.0
 
 
 class Fault:
@@ -45,7 +55,8 @@ class Fault:
 
 class Cluster:
     """A multi-region test cluster with the AWS KMS API. Starts a new cluster, and stops it at the
-    end of the `with` block. Pass `endpoint` to use a running cluster instead."""
+    end of the `with` block. Pass `endpoint` to use a running cluster instead. `meridian test` and
+    `meridian hunt` see only the clusters of `Cluster.start` and of the fixtures."""
 
     def __init__(
         self,
@@ -54,8 +65,7 @@ class Cluster:
         *,
         seed_file: str | os.PathLike[str] | None = None,
     ) -> None:
-        if isinstance(regions, str):
-            raise MeridianError(f"regions must be a list: use [{regions!r}]")
+        _check_regions(regions)
         if endpoint and seed_file:
             raise MeridianError("a cluster that is already running cannot be given a seed file")
         self._process: ClusterProcess | None = None
@@ -67,6 +77,31 @@ class Cluster:
         self._settings = AwsSettings(self.endpoint, self.regions[0])
         self._leased_variables: Variables | None = None
         self._may_reset = True
+        self._on_stop = ExitStack()
+
+    @staticmethod
+    def start(
+        regions: Sequence[str] | None = None, *, seed_file: str | os.PathLike[str] | None = None
+    ) -> Cluster:
+        """Starts a cluster. Under `meridian test` and `meridian hunt` it is a clean cluster of that
+        run. Otherwise, without arguments, MERIDIAN_ENDPOINT can name one that is running."""
+        user = user_environment()
+        if harness := user.get("MERIDIAN_HARNESS"):
+            stack = ExitStack()
+            cluster = stack.enter_context(_leased(harness, regions, seed_file))
+            cluster._on_stop = stack
+        elif user.get("MERIDIAN_ENDPOINT") and not regions and not seed_file:
+            cluster = Cluster(endpoint=user["MERIDIAN_ENDPOINT"])
+            cluster._may_reset = False
+        else:
+            cluster = Cluster(regions, seed_file=seed_file)
+        return cluster
+
+    @property
+    def grpc_target(self) -> str:
+        """The cluster endpoint as `host:port`, for a gRPC channel."""
+        url = urlsplit(self.endpoint)
+        return url.netloc if url.port else f"{url.netloc}:{443 if url.scheme == 'https' else 80}"
 
     def stop(self) -> None:
         """Stops the cluster, if this object started it."""
@@ -74,6 +109,7 @@ class Cluster:
         if self._process is not None:
             self._process.stop()
             self._process = None
+        self._on_stop.close()
 
     def __enter__(self) -> Cluster:
         return self
@@ -109,6 +145,7 @@ class Cluster:
             if not real_aws:
                 warnings.warn(f"your real AWS credentials stay in effect: {error}", stacklevel=3)
             variables = dict.fromkeys(["AWS_ENDPOINT_URL_KMS", "MERIDIAN_ENDPOINT"], self.endpoint)
+            variables["MERIDIAN_GRPC_TARGET"] = self.grpc_target
         if real_aws:
             variables = only_kms(variables)
         with overridden(variables):
@@ -145,19 +182,20 @@ class Cluster:
         *,
         alias: str | None = None,
         material: bytes | None = None,
+        timeout: float = KEY_TIMEOUT_S,
     ) -> str:
         """Creates a multi-Region key, imports 32 bytes in each of these regions, and returns its ID
         once it is enabled in all. The first region is the primary. By default the key is in all
-        regions, and its material is random."""
-        if isinstance(regions, str):
-            raise MeridianError(f"regions must be a list: use [{regions!r}]")
+        regions, and its material is random. Raises `MeridianError` after `timeout` seconds."""
+        _check_regions(regions)
         primary, *replicas = regions or self.regions
         flags = [f"--endpoint={self.endpoint}", "--output=json", f"--region={primary}"]
-        flags += ["--origin=external", "--multi-region"]
+        flags += ["--origin=external", "--multi-region", f"--timeout={round(timeout * 1000)}ms"]
         flags += [f"--replicate-to={replica}" for replica in replicas]
         flags += [f"--material={'random' if material is None else '/dev/stdin'}"]
         flags += [f"--alias={alias}"] if alias else []
-        return run_json(["key", "create", *flags], stdin=material or b"")["key_id"]
+        environment = os.environ | {"MERIDIAN_CLIENT": "fixture"}
+        return run_json(["key", "create", *flags], environment, material or b"")["key_id"]
 
     def wait_until_regions_agree(self, timeout: float = 30.0) -> None:
         """Waits until all regions are in sync. Raises `MeridianError` after `timeout` seconds."""
@@ -172,12 +210,13 @@ class Cluster:
         return Fault(self, self.request("POST", "/chaos/faults", fault)["id"])
 
     def cut(self, one: str, other: str) -> Fault:
-        """Partitions the network between two regions. Clients can still reach both."""
+        """Partitions the network between two regions or nodes. Clients can still reach both."""
         return self.fault(link={"from": one, "to": other, "both_directions": True}, cut={})
 
     def crash(self, region: str) -> Fault:
-        """Crashes a region. It restarts from its disks when the fault ends."""
-        return self.fault(region=region, crash={})
+        """Crashes a region, or the node `REGION/ID` or `REGION/leader`. It restarts from its disks
+        when the fault ends."""
+        return self.fault(**_region_or_node(region), crash={})
 
     def refuse(
         self,
@@ -198,8 +237,9 @@ class Cluster:
         return self.fault(calls=calls, lose={}, **({"first": first} if first else {}))
 
     def stale(self, region: str, by_ms: int) -> Fault:
-        """Makes reads in a region lag by `by_ms`, but never to before the fault started."""
-        return self.fault(region=region, stale={"by_ms": by_ms})
+        """Makes reads in a region or at a node lag by `by_ms`, but never to before the fault
+        started."""
+        return self.fault(**_region_or_node(region), stale={"by_ms": by_ms})
 
     def set_profile(self, name: str) -> None:
         """Sets the replication lag: `instant`, `aws-typical`, `aws-worst` or `adversarial`."""
@@ -214,3 +254,28 @@ class Cluster:
     ) -> Any:
         """Calls one of the cluster's own HTTP routes, and returns the JSON response."""
         return send(method, self.endpoint + path, document, accept)
+
+
+def _check_regions(regions: Sequence[str] | None) -> None:
+    if isinstance(regions, str):
+        raise MeridianError(f"regions must be a list: use [{regions!r}]")
+
+
+def _region_or_node(name: str) -> dict[str, str]:
+    return {"node" if "/" in name else "region": name}
+
+
+@contextmanager
+def _leased(
+    harness: str, regions: Sequence[str] | None, seed_file: str | os.PathLike[str] | None
+) -> Iterator[Cluster]:
+    _check_regions(regions)
+    seed_file = seed_file and os.path.abspath(seed_file)
+    wanted = {"regions": regions and list(regions), "seed_file": seed_file}
+    lease = send("POST", f"{harness}/clusters", {name: it for name, it in wanted.items() if it})
+    try:
+        cluster = Cluster(lease["regions"], lease["endpoint"])
+        cluster._leased_variables = variables_of(lease["environment"])
+        yield cluster
+    finally:
+        send("DELETE", f"{harness}/clusters/{lease['id']}")

@@ -8,10 +8,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from meridian_kms.cluster import Cluster
+from meridian_kms.cluster import Cluster, _leased
 from meridian_kms.command import MeridianError
-from meridian_kms.environment import user_environment, variables_of
-from meridian_kms.transport import send
+from meridian_kms.environment import user_environment
 
 # Tests with other regions or another seed need another process.
 IDLE_PROCESSES_MAX = 4
@@ -90,17 +89,3 @@ def _reset_or_stop(cluster: Cluster) -> bool:
             pass
     cluster.stop()
     return False
-
-
-@contextmanager
-def _leased(
-    harness: str, regions: Sequence[str] | None, seed_file: Path | None
-) -> Iterator[Cluster]:
-    wanted = {"regions": regions and list(regions), "seed_file": seed_file and str(seed_file)}
-    lease = send("POST", f"{harness}/clusters", {name: it for name, it in wanted.items() if it})
-    try:
-        cluster = Cluster(lease["regions"], lease["endpoint"])
-        cluster._leased_variables = variables_of(lease["environment"])
-        yield cluster
-    finally:
-        send("DELETE", f"{harness}/clusters/{lease['id']}")

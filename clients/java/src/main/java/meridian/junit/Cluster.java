@@ -57,6 +57,13 @@ public final class Cluster implements AutoCloseable {
     return URI.create(source.endpoint());
   }
 
+  /** The cluster endpoint as {@code host:port}, for a gRPC channel. */
+  public String grpcTarget() {
+    URI url = endpoint();
+    int defaultPort = url.getScheme().equals("https") ? 443 : 80;
+    return url.getHost() + ":" + (url.getPort() < 0 ? defaultPort : url.getPort());
+  }
+
   /** The regions that the cluster started with. */
   public List<String> regions() {
     return source.regions();
@@ -161,15 +168,18 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Partitions the network between two regions. Clients still reach both. */
+  /** Partitions the network between two regions or nodes. Clients still reach both. */
   public Fault cut(String one, String other) {
     Map<String, ?> link = Map.of("from", one, "to", other, "both_directions", true);
     return inject(Map.of("link", link, "cut", Map.of()));
   }
 
-  /** Crashes a region. It restarts from its disks when the fault ends. */
+  /**
+   * Crashes a region, or the node {@code REGION/ID} or {@code REGION/leader}. It restarts from its
+   * disks when the fault ends.
+   */
   public Fault crash(String region) {
-    return inject(Map.of("region", region, "crash", Map.of()));
+    return inject(Map.of(regionOrNode(region), region, "crash", Map.of()));
   }
 
   /** Fails requests with an AWS error code, such as {@code ThrottlingException}. */
@@ -182,9 +192,9 @@ public final class Cluster implements AutoCloseable {
     return inject(calls.fault("lose", Map.of()));
   }
 
-  /** Makes reads in a region lag behind writes, but never to before the fault started. */
+  /** Makes reads in a region or at a node lag, but never to before the fault started. */
   public Fault stale(String region, Duration by) {
-    return inject(Map.of("region", region, "stale", Map.of("by_ms", by.toMillis())));
+    return inject(Map.of(regionOrNode(region), region, "stale", Map.of("by_ms", by.toMillis())));
   }
 
   /** Injects any fault, given as the JSON that {@code POST /chaos/faults} takes. */
@@ -275,6 +285,11 @@ public final class Cluster implements AutoCloseable {
       variables = Variables.compute(source.endpoint(), regions().get(0), onClose::push);
     }
     return variables.with(clientCredentials);
+  }
+
+  /** The field of a fault that takes this name. */
+  private static String regionOrNode(String name) {
+    return name.contains("/") ? "node" : "region";
   }
 
   private static AwsCredentials credentialsOfEnvironment() {

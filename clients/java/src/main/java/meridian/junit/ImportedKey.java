@@ -1,5 +1,6 @@
 package meridian.junit;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -9,6 +10,8 @@ public final class ImportedKey {
   private List<String> regions;
   private String alias;
   private byte[] material;
+  // Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.
+  private Duration timeout = Duration.ofMinutes(20);
 
   ImportedKey(Cluster cluster) {
     this.cluster = cluster;
@@ -34,6 +37,12 @@ public final class ImportedKey {
     return this;
   }
 
+  /** How long {@link #create} waits before it throws with the cause. Default: 20 minutes. */
+  public ImportedKey timeout(Duration limit) {
+    timeout = limit;
+    return this;
+  }
+
   /** Creates the key, and returns its ID once it is enabled in all its regions. */
   public String create() {
     cluster.checkOpen();
@@ -47,6 +56,8 @@ public final class ImportedKey {
       arguments.add("--alias=" + alias);
     }
     arguments.add(material == null ? "--material=random" : "--material=/dev/stdin");
+    arguments.add("--timeout=" + timeout.toMillis() + "ms");
+    command.environment().put("MERIDIAN_CLIENT", "fixture");
     Variables.of(cluster.clientCredentials()).applyTo(command);
     byte[] stdin = material == null ? new byte[0] : material;
     return Program.runJson(command, stdin).get("key_id").getAsString();

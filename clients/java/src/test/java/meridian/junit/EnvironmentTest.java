@@ -54,6 +54,7 @@ class EnvironmentTest {
     environment.put("UNRELATED", "kept");
     meridian.applyEnvironment(command);
     assertEquals(meridian.endpoint().toString(), environment.get("AWS_ENDPOINT_URL_KMS"));
+    assertEquals(meridian.grpcTarget(), environment.get("MERIDIAN_GRPC_TARGET"));
     assertEquals("test", environment.get("AWS_ACCESS_KEY_ID"));
     assertNull(environment.get("AWS_SESSION_TOKEN"));
     assertEquals("kept", environment.get("UNRELATED"));

@@ -1,5 +1,6 @@
 package meridian.junit;
 
+import static meridian.junit.Helpers.EU;
 import static meridian.junit.Helpers.US;
 import static meridian.junit.Helpers.assertFailsWith;
 import static meridian.junit.Helpers.countKeys;
@@ -62,6 +63,20 @@ class FaultTest {
     assertFailsWith("mars-1", () -> meridian.cut(US, "mars-1"));
     assertFailsWith("no such", () -> meridian.setProfile("no such"));
     assertThrows(IllegalArgumentException.class, () -> meridian.inject("{"));
+  }
+
+  @Test
+  void faultCanNameNode(Cluster meridian) {
+    meridian.stale(EU + "/2", Duration.ofSeconds(1));
+    meridian.crash(EU + "/leader");
+    String nodes = String.join(" ", Transport.members(faults(meridian), "node"));
+    assertTrue(nodes.matches("eu-west-1/\\d eu-west-1/\\d"), nodes);
+  }
+
+  @Test
+  void keyTimesOutAcrossCut(Cluster meridian) {
+    meridian.cut(US, EU);
+    assertFailsWith("timed out", meridian.importedKey().timeout(Duration.ofSeconds(1))::create);
   }
 
   private static JsonArray faults(Cluster meridian) {

@@ -123,7 +123,10 @@ impl Finding {
         let mut details = vec![("call", self.call())];
         details.extend(test.into_iter().chain(error));
         details.extend(self.also.iter().map(|it| ("also", it.clone())));
-        details.push(("advice", format!("{} See {}", self.advice, self.link)));
+        details.push((
+            "advice",
+            format!("{} See Meridian's {}", self.advice, self.link),
+        ));
         details.push(("output", self.output.display().to_string()));
         details.push(("again", self.again.clone()));
         details

@@ -42,7 +42,7 @@ impl Report {
         let mut giving_up = findings.iter().filter(|it| it.is_giving_up()).peekable();
         if let Some(first) = giving_up.peek() {
             text += &format!(
-                "\n#### Warnings: calls that give up\n\n{} See {}\n\n",
+                "\n#### Warnings: calls that give up\n\n{} See Meridian's {}\n\n",
                 first.advice, first.link
             );
         }

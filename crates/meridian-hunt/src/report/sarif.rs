@@ -11,7 +11,7 @@ use crate::finding::Finding;
 impl Report {
     pub fn sarif(&self) -> Value {
         let rule = |it: &Finding| {
-            let help = format!("{} See {}", it.advice, it.link);
+            let help = format!("{} See Meridian's {}", it.advice, it.link);
             let name = it.rule.name();
             (
                 name,

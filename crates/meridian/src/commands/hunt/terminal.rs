@@ -83,7 +83,9 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
                 dim(&format!("[{}]", it.id))
             ))
         });
-        console.say(dim(&format!("    That is often acceptable. See {link}")));
+        console.say(dim(&format!(
+            "    That is often acceptable. See Meridian's {link}"
+        )));
     }
     if !fixed.is_empty() {
         console.say(format!(
@@ -105,6 +107,16 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
     console.say("");
     if report.status() != Status::NothingToTry {
         console.table(&table);
+        let failed: usize = report
+            .kinds()
+            .iter()
+            .map(|it| it.errors + it.warnings)
+            .sum();
+        if failed > report.findings.len() {
+            console.say(dim(
+                "The table counts faults. Those with the same cause are one finding.",
+            ));
+        }
         console.say("");
     }
     let (verdict, extent) = report.summary();

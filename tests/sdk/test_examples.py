@@ -2,7 +2,7 @@
 
 The blocks of a page run from top to bottom in a directory of their own:
 
-- indented lines are commands; a variable lasts until the end of the page
+- indented lines are commands; a variable or function lasts until the end of the page
 - a `python` or `javascript` block is a program
 - a `yaml` block is a file, which its first line names
 - a `text` block is part of what the block before it prints
@@ -99,8 +99,13 @@ FASTER = {
     "docs/guide/verify.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }
 
+# Only --all runs these pages, which start the AWS CLI many times.
+SLOW = ("docs/guide/import-and-rotate.md",)
+
 # The page's own commands start and stop such a cluster.
 DETACH = "meridian up --detach"
+
+SAVE_VARIABLES = "{ export -p; declare -f; } > variables"
 
 FENCED = r"^```(\w*)\n((?s:.*?))^```$"
 INDENTED = r"(?<=\n\n)((?:    .*\n|\n(?=    ))+)"
@@ -184,7 +189,7 @@ class Terminal(Cluster):
 
     def _run(self, commands: str) -> str:
         path = f"{self.directory}:{Path(sys.executable).parent}:{os.environ['PATH']}"
-        script = f"set -eauo pipefail\n. ./variables\n{self.here(commands)}\nexport -p > variables"
+        script = f"set -eauo pipefail\n. ./variables\n{self.here(commands)}\n{SAVE_VARIABLES}"
         # With its own state directory, `meridian down --all` stops only this page's clusters.
         own = {"PATH": path, "PYTHONPATH": PACKAGE, "XDG_STATE_HOME": str(self.directory / "state")}
         finished = subprocess.run(
@@ -217,7 +222,13 @@ def lines(text: str) -> list[str]:
     return re.sub(r"\b[0-9a-f]{12}\b", "ID", text).splitlines()
 
 
-@pytest.mark.parametrize("page", [str(page.relative_to(ROOT)) for page in PAGES if examples(page)])
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(name, marks=pytest.mark.slow if name in SLOW else ())
+        for name in (str(page.relative_to(ROOT)) for page in PAGES if examples(page))
+    ],
+)
 def test_the_examples_of_a_page_work(page, terminal):
     terminal.replacements = FASTER.get(page, {})
     run_examples(page, terminal)

@@ -119,10 +119,10 @@ test('waiting for the regions says why they do not agree', async (t) => {
   await ownClient(meridian, { region: EU }).describeKey({ KeyId })
 })
 
-test('a key that is not ready in time names the region', async (t) => {
+test('a key that is not ready in time names the step', async (t) => {
   const meridian = await clusterOf(t)
   await meridian.cut(US, EU)
-  await assert.rejects(meridian.createImportedKey({ regions: [EU, US], timeoutMs: 1000 }), /timed out.*eu-west-1/)
+  await assert.rejects(meridian.createImportedKey({ regions: [EU, US], timeoutMs: 1000 }), /timed out after 1s while /)
 })
 
 test('a fault can name a node', async (t) => {

@@ -100,8 +100,8 @@ def test_a_key_has_the_given_material_in_its_regions(meridian):
         meridian.create_imported_key(material=b"short")
 
 
-def test_a_key_that_is_not_ready_in_time_names_the_region(meridian):
-    with meridian.cut(US, EU), pytest.raises(MeridianError, match=f"timed out.*{EU}"):
+def test_a_key_that_is_not_ready_in_time_names_the_step(meridian):
+    with meridian.cut(US, EU), pytest.raises(MeridianError, match="^timed out after 1s while "):
         meridian.create_imported_key([EU, US], timeout=1)
 
 

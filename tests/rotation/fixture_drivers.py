@@ -53,8 +53,9 @@ def java(directory):
 
 
 def rust(_directory):
-    flags = ("--locked", "--no-run", "--message-format=json")
-    lines = build("rust", "cargo", "test", "-p", "meridian-testing", *flags).splitlines()
+    # With the features of the whole workspace, tests/run has built it already.
+    flags = ("--locked", "--workspace", "--example=create_key", "--message-format=json")
+    lines = build("rust", "cargo", "build", *flags).splitlines()
     built = (json.loads(it).get("executable") or "" for it in lines)
     [example] = (it for it in built if it.endswith("examples/create_key"))
     return [example]

@@ -29,10 +29,12 @@ POSSIBLE = [
     for client, profile, fault, kind in product(FIXTURES, PROFILES, FAULTS, CLUSTERS)
     for step in steps_of(fault)
 ]
-# The other three need a build.
 QUICK = [
     Case("python", "aws-typical", "lost_response", "create", "up"),
     Case("javascript", "instant", "throttling", "import", "up"),
+    Case("go", "aws-typical", "none", None, "up"),
+    Case("java", "instant", "lost_response", "replicate", "up"),
+    Case("rust", "instant", "lost_response", "import", "up"),
 ]
 SLOW = [pytest.param(it, marks=pytest.mark.slow) for it in cover_pairs(POSSIBLE, QUICK)]
 
@@ -47,6 +49,8 @@ def _program(monkeypatch):
     monkeypatch.setenv("MERIDIAN_BIN", str(binary()))
 
 
+# The first run on a machine downloads and compiles the SDKs.
+@pytest.mark.timeout(900)
 @pytest.mark.parametrize("case", QUICK + SLOW, ids=str)
 def test_the_helper_creates_one_key_that_works_everywhere(case, built, cluster, tmp_path):
     with ThreadPoolExecutor(1) as executor, ExitStack() as cleanup:

@@ -104,7 +104,7 @@ function rowsOf(regions, links) {
 /** What there is to say about links that has no room at them. */
 function unsaid({ alike }, links) {
   const said = alike.length ? [`Every link: ${alike.join(", ")}`] : [];
-  const others = links.filter((it) => it.words.length && !it.lines.length).map((it) => it.told);
+  const others = links.filter((it) => it.lines.length < it.words.length).map((it) => it.told);
   const more = others.length - UNSAID_MAX;
   return [
     ...said,

@@ -86,7 +86,7 @@ const SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.2, 0.8];
 
 /**
  * The share of a line at which words are least in the way of what is there, and whether they are in
- * its way at all. Takes that room. If it can, it also avoids the `others`, each a link's two ends.
+ * its way at all. Takes that room. They never lie on the `others`, each a link's two ends.
  */
 export function roomFor(lines, from, to, taken, others = []) {
   const { width, height } = sizeOf(lines);
@@ -99,11 +99,11 @@ export function roomFor(lines, from, to, taken, others = []) {
       bottom: y + height / 2,
     };
     const lost = taken.reduce((sum, it) => sum + overlap(box, it), 0);
-    return { share, box, lost, crossed: others.filter((it) => crosses(it, box)).length };
+    return { share, box, lost };
   });
   const [best] = tried
-    .filter((it) => it.lost < (width * height) / 8)
-    .sort((one, other) => one.crossed - other.crossed || one.lost - other.lost);
+    .filter((it) => it.lost < (width * height) / 8 && !others.some((link) => crosses(link, it.box)))
+    .sort((one, other) => one.lost - other.lost);
   const fits = Boolean(best);
   if (fits) taken.push(best.box);
   return { share: fits ? best.share : 0.5, fits };

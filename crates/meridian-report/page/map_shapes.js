@@ -24,9 +24,15 @@ export function linkItem({ id, words, cut, ends, off }, [from, to], radius, take
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const way = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
   const [start, end] = [between(from, to, radius / length), between(to, from, radius / length)];
-  const room = words.length ? roomFor(words, start, end, taken, others) : { share: 0.5 };
+  /** As many of the first lines as there is room for. */
+  const fitted = (lines) => {
+    if (!lines.length) return { lines, share: 0.5 };
+    const { fits, share } = roomFor(lines, start, end, taken, others);
+    return fits ? { lines, share } : fitted(lines.slice(0, -1));
+  };
+  const room = fitted(words);
   const share = off ? besides(off, ends, length - 2 * radius) : room.share;
-  const lines = room.fits ? words : [];
+  const { lines } = room;
   const isCut = cut[0] && cut[1];
   const gap = (lines.length ? gapFor(lines, way) : 0) + (isCut ? CUT_GAP : 0);
   return {
@@ -39,7 +45,7 @@ export function linkItem({ id, words, cut, ends, off }, [from, to], radius, take
     end,
     way,
     middle: between(start, end, share),
-    gap: Math.min(gap, (length / 2 - radius) * 0.85),
+    gap: Math.min(gap, Math.min(share, 1 - share) * (length - 2 * radius) * 0.85),
     isCut,
     /** The direction in which messages still pass while the other one is cut: 1 to the second end. */
     open: isCut ? 0 : cut[1] - cut[0],

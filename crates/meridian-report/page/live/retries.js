@@ -1,7 +1,5 @@
 // Retries the requests that create, replicate, import and rotate, without doing anything twice.
 
-import { allPages } from "#page/live/key_index.js";
-
 /** @import { Api, CallError } from "#page/live/types.js" */
 /** @typedef {(operation: string, input: object) => Promise<any>} Call */
 
@@ -12,7 +10,7 @@ const MAX_DELAY_MS = 2000;
 const STALE_READS = 20;
 const STALE_DELAY_MS = 250;
 const STALE_ERRORS = ["NotFoundException", "KMSInvalidStateException"];
-const READS = ["DescribeKey", "GetKeyRotationStatus", "GetParametersForImport", "ListKeys"];
+const READS = ["DescribeKey", "GetKeyRotationStatus", "GetParametersForImport"];
 
 /**
  * What to do about a write that may have taken effect although it failed. `check` runs before a
@@ -25,7 +23,10 @@ const READS = ["DescribeKey", "GetKeyRotationStatus", "GetParametersForImport", 
 
 /** @type {Record<string, Recovery | undefined>} */
 const WRITES = {
-  CreateKey: { check: findKey },
+  CreateKey: {
+    conflict: "AlreadyExistsException",
+    resolve: (call, { Tags }) => call("DescribeKey", { KeyId: Tags[0].TagValue }),
+  },
   ReplicateKey: { conflict: "AlreadyExistsException", resolve: async () => ({}) },
   CreateAlias: {
     conflict: "AlreadyExistsException",
@@ -71,7 +72,7 @@ export function withRetries(api, report, timeoutMs = TIMEOUT_MS) {
   async function kms(region, operation, input, account, hasRotated) {
     const recovery = WRITES[operation];
     const isRead = READS.includes(operation);
-    const request = operation === "CreateKey" ? withUniqueDescription(input) : input;
+    const request = operation === "CreateKey" ? withKeyId(input) : input;
     /** @type {Call} */
     const call = (name, members) => kms(region, name, members, account);
     const deadline = performance.now() + timeoutMs;
@@ -106,32 +107,13 @@ export function withRetries(api, report, timeoutMs = TIMEOUT_MS) {
 }
 
 /**
- * CreateKey has no idempotency token, so `findKey` needs another way to recognize the key.
- * @param {object} input
+ * CreateKey has no idempotency token, so the console chooses the key ID, as `meridian key create`
+ * does. The cluster does not store this tag.
+ * @param {{ MultiRegion?: boolean, Tags?: object[] }} input
  */
-function withUniqueDescription(input) {
-  const [id] = crypto.getRandomValues(new BigUint64Array(1));
-  return { ...input, Description: `Created in the console (${id.toString(36)})` };
-}
-
-/**
- * @param {Call} call
- * @param {{ Description: string }} input
- */
-async function findKey(call, { Description }) {
-  const checked = new Set();
-  /** @param {CallError} error */
-  const ignoreDenied = (error) => {
-    if (error.code !== "AccessDeniedException") throw error;
-  };
-  for (let search = 0; search < STALE_READS; search++) {
-    const keys = await allPages((page) => call("ListKeys", page), "Keys", 1000);
-    for (const { KeyId } of keys.filter((it) => !checked.has(it.KeyId))) {
-      const described = await call("DescribeKey", { KeyId }).catch(ignoreDenied);
-      if (described?.KeyMetadata.Description === Description) return described;
-      checked.add(KeyId);
-    }
-    await sleep(STALE_DELAY_MS);
-  }
-  return undefined;
+function withKeyId(input) {
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  const hex = Array.from(bytes, (it) => it.toString(16).padStart(2, "0")).join("");
+  const id = input.MultiRegion ? `mrk-${hex}` : hex.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  return { ...input, Tags: [{ TagKey: "_meridian_key_id_", TagValue: id }, ...(input.Tags ?? [])] };
 }

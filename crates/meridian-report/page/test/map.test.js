@@ -110,15 +110,15 @@ test("regions have places of their own on the map", () => {
 });
 
 test("the label of a link does not lie on another link", () => {
-  for (const [count, width] of [[4, 330], [4, 520], [5, 520]]) {
+  for (const [count, width] of [[3, 330], [4, 294], [4, 330], [4, 520], [5, 520]]) {
     const { places, radius } = layout(count, width);
     const links = places.flatMap((from, at) => places.slice(at + 1).map((to) => [from, to]));
     for (const [at, ends] of links.entries()) {
       const others = links.toSpliced(at, 1);
       const taken = places.map((it) => roomOf(it, radius));
-      const cut = { words: ["cut"], cut: [true, true] };
+      const cut = { words: ["cut", "1 key waiting"], cut: [true, true] };
       const { middle, lines } = linkItem(cut, ends, radius, taken, others);
-      assert.deepEqual(lines, ["cut"]);
+      assert.equal(lines[0], "cut");
       const size = sizeOf(lines);
       const isCovered = ({ x, y }) =>
         Math.abs(x - middle.x) < size.width / 2 && Math.abs(y - middle.y) < size.height / 2;

@@ -24,7 +24,8 @@ DATA_MAPS = {
     "timings",
     "under",
 }
-# Present only if a message between regions happens to be in flight.
+# Present only if a message between regions happens to be in flight. test_surface.py checks
+# them behind a cut link.
 TRANSIENT = (".status.sentences[]", ".status.undelivered")
 
 

@@ -10,7 +10,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 import surface
 from frozen import FIXTURES, PROGRAM, differences, each_release, recorded, releases_with, unpack
 from outputs import OUTPUTS
-from processes import US, CallFailed, run, up
+from processes import ACCOUNT, EU, US, CallFailed, run, up
 
 
 @pytest.fixture(scope="module")
@@ -66,6 +66,22 @@ def test_commands_and_routes_keep_their_json_and_metrics_their_names(release, tm
         }
         lost["metrics"] = sorted(set(recorded(release, "metrics")) - set(surface.metrics(cluster)))
     assert {step: paths for step, paths in lost.items() if paths} == {}
+
+
+def test_the_status_of_a_key_keeps_the_shape_of_an_undelivered_change(tmp_path, monkeypatch):
+    """As 490d2475 prints it. `surface.TRANSIENT` keeps these members out of the fixtures."""
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", ACCOUNT)
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "any")
+    with up(PROGRAM, tmp_path, "--ephemeral", "--nodes-per-region=1") as cluster:
+        cluster.command("key", "create", f"--region={US}", f"--replicate-to={EU}", "--alias=orders")
+        key = cluster.kms(US, "DescribeKey", KeyId="alias/orders")["KeyMetadata"]["KeyId"]
+        cluster.http("GET", "/convergence?timeout_ms=30000")
+        cluster.command("chaos", "cut", US, EU)
+        cluster.kms(US, "EnableKeyRotation", KeyId=key)
+        status = json.loads(cluster.command("key", "show", key, "--output=json"))["status"]
+    assert status["undelivered"] == [[US, EU]]
+    [sentence] = status["sentences"]
+    assert isinstance(sentence, str) and EU in sentence
 
 
 @pytest.mark.parametrize("name", OUTPUTS)

@@ -12,6 +12,7 @@ from cluster import binary
 from processes import wait_for
 
 FIXTURES = Path(__file__).with_name("fixtures")
+SEEDS = Path(__file__).with_name("seeds")
 RELEASES = sorted(it.name for it in FIXTURES.iterdir())
 PROGRAM = binary()
 

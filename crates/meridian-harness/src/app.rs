@@ -27,6 +27,8 @@ pub struct AppOptions {
     pub as_aws: bool,
     /// Keep the user's AWS credentials and configuration.
     pub real_aws: bool,
+    /// The regions that the user has asked for, if any. The default region is one of them.
+    pub regions: Vec<String>,
     /// Reset the cluster between the tests of a pytest run.
     pub isolate_tests: bool,
     /// A run without any call may pass.

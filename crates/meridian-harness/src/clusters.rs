@@ -195,7 +195,7 @@ impl ClusterSettings {
             false => AppEnv::isolated(&endpoint, &directory)?,
         };
         if let Some(seed) = seed {
-            env.add_seeded_keys(&seed)?;
+            env.add_seeded_keys(&seed);
         }
         let proxy = match self.app.as_aws {
             true => Some(AwsProxy::start(&endpoint, &[], self.on_event.clone()).await?),

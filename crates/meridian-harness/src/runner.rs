@@ -213,7 +213,15 @@ impl Runner<'_> {
         directory: &Path,
     ) -> anyhow::Result<AppEnv> {
         let mut env = shared.env.clone();
-        env.set_default_region(&shared.regions);
+        let (asked_for, scenario) = (&self.plan.app.regions, &self.plan.scenario);
+        if !scenario.keys.is_empty() {
+            // In any other region, the application would not find the scenario's keys.
+            env.set_default_region_among(&scenario.topology.regions);
+        } else if !asked_for.is_empty() {
+            env.set_default_region_among(asked_for);
+        } else {
+            env.set_default_region(&shared.regions);
+        }
         env.insert("MERIDIAN_HARNESS", &server.url);
         if let (None, Ok(program)) = (env_var(&["MERIDIAN_BIN"]), std::env::current_exe()) {
             env.insert("MERIDIAN_BIN", &program.to_string_lossy());

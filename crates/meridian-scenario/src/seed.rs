@@ -17,6 +17,7 @@ mod key;
 mod reading;
 pub mod schema;
 mod secret_text;
+mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,28 +55,18 @@ pub struct Seed {
 }
 
 impl Seed {
-    /// The ID of each key by the environment variable that each of its aliases stands for. An alias
-    /// that names different keys in different regions or accounts stands for the last.
-    ///
-    /// # Errors
-    /// Different aliases of different keys have the same variable.
-    pub fn key_variables(&self) -> Result<BTreeMap<String, KeyId>, SeedError> {
-        let mut variables = BTreeMap::new();
-        for key in &self.keys {
-            for alias in &key.aliases {
-                let variable = crate::key_variable(alias);
-                if let Some((other, id)) = variables.insert(variable.clone(), (alias, key.id))
-                    && other != alias
-                    && id != key.id
-                {
-                    return Err(SeedError::meaning(format!(
-                        "{other} and {alias} in the seed file both set {variable}; rename one"
-                    )));
-                }
-            }
-        }
-        let ids = variables.into_iter().map(|(name, (_, id))| (name, id));
-        Ok(ids.collect())
+    /// The ID of each key by the environment variable of each of its aliases. A variable that
+    /// several keys would set names the last.
+    pub fn key_variables(&self) -> BTreeMap<String, KeyId> {
+        let aliases = self.aliases();
+        aliases
+            .map(|(alias, id)| (crate::key_variable(alias), id))
+            .collect()
+    }
+
+    fn aliases(&self) -> impl Iterator<Item = (&String, KeyId)> {
+        let keys = self.keys.iter();
+        keys.flat_map(|key| key.aliases.iter().map(|alias| (alias, key.id)))
     }
 }
 

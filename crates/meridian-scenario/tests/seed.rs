@@ -129,7 +129,7 @@ fn a_mistake_of_meaning_names_what_it_is_about() {
         (
             "\"kms:Decrypt\"",
             "7",
-            "arn:aws:iam::111122223333:role/ops: Policy statement must contain actions",
+            "arn:aws:iam::111122223333:role/ops: Policy contains a syntax error: Action is not a string",
         ),
         (
             "2027-01-01T00:00:00Z",
@@ -153,7 +153,7 @@ fn a_mistake_of_meaning_names_what_it_is_about() {
         ),
         (
             "[alias/orders]",
-            "[alias/a b]",
+            "[alias/a:b]",
             "line 35, column 5: key mrk-",
         ),
         ("[alias/orders]", "[alias/aws/s3]", "only AWS"),
@@ -239,17 +239,20 @@ fn key_material_may_be_wrapped_and_a_time_may_have_an_offset() {
 }
 
 #[test]
-fn two_keys_cannot_share_a_variable() {
-    let variables = |alias: &str| {
+fn two_keys_that_share_a_variable_get_a_warning() {
+    let with = |alias: &str| {
         let text = GOLDEN.replace("eu-west-1}", &format!("eu-west-1, aliases: [{alias}]}}"));
-        let variables = read(&text).and_then(|seed| seed.key_variables());
-        variables.map(|it| it.into_keys().collect::<Vec<_>>().join(" "))
+        read(&text).unwrap_or_else(|it| panic!("{it}"))
     };
-    let both = "MERIDIAN_KEY_A_B MERIDIAN_KEY_ORDERS";
-    assert_eq!(variables("alias/a/b, alias/a-b"), Ok(both.into()));
-    let error = variables("alias/Orders").unwrap_err().to_string();
+    let seed = with("alias/a/b, alias/a-b");
+    let names: Vec<String> = seed.key_variables().into_keys().collect();
+    assert_eq!(names, ["MERIDIAN_KEY_A_B", "MERIDIAN_KEY_ORDERS"]);
+    assert_eq!(seed.warnings().concat(), "");
+    let seed = with("alias/Orders");
+    assert_eq!(seed.key_variables()["MERIDIAN_KEY_ORDERS"], seed.keys[1].id);
+    let warning = seed.warnings().concat();
     assert!(
-        error.starts_with("alias/orders and alias/Orders"),
-        "{error}"
+        warning.starts_with("alias/orders and alias/Orders"),
+        "{warning}"
     );
 }

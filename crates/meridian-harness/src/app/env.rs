@@ -115,8 +115,17 @@ impl AppEnv {
     /// Keeps the user's default region, if the cluster can have it. Otherwise it is the first of
     /// `regions`.
     pub fn set_default_region(&mut self, regions: &[String]) {
+        self.choose_default_region(regions, is_aws_region);
+    }
+
+    /// Keeps the user's default region only if it is one of `regions`. Otherwise it is the first.
+    pub(crate) fn set_default_region_among(&mut self, regions: &[String]) {
+        self.choose_default_region(regions, |_| false);
+    }
+
+    fn choose_default_region(&mut self, regions: &[String], allows_other: fn(&str) -> bool) {
         let configured = AwsConfig::of_user().default_region().map(str::to_owned);
-        let is_possible = |it: &String| regions.contains(it) || is_aws_region(it);
+        let is_possible = |it: &String| regions.contains(it) || allows_other(it);
         for names in [
             ["AWS_REGION", "AWS_DEFAULT_REGION"],
             ["AWS_DEFAULT_REGION", "AWS_REGION"],
@@ -133,12 +142,11 @@ impl AppEnv {
         self.insert(&meridian_scenario::key_variable(name), id);
     }
 
-    /// Adds the keys of a seed file by their aliases. Fails if two would share a variable.
-    pub(crate) fn add_seeded_keys(&mut self, seed: &Seed) -> anyhow::Result<()> {
-        for (name, id) in seed.key_variables()? {
+    /// Adds the keys of a seed file by their aliases.
+    pub(crate) fn add_seeded_keys(&mut self, seed: &Seed) {
+        for (name, id) in seed.key_variables() {
             self.insert(&name, &id.to_string());
         }
-        Ok(())
     }
 
     pub(crate) fn insert(&mut self, name: &str, value: &str) {

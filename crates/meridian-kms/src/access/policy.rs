@@ -8,7 +8,7 @@ use crate::arn::{AccountId, KeyRef, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
 use crate::region::Region;
-use crate::request::Context;
+use crate::request::{Authority, Context};
 
 /// The name of the policy that every key has.
 pub(crate) const NAME: &str = "default";
@@ -74,7 +74,12 @@ pub(crate) fn check(
     bypass: Option<bool>,
 ) -> Result<(), KmsError> {
     let Some(text) = policy else { return Ok(()) };
-    let document = PolicyDocument::validate(text).map_err(malformed)?;
+    let document = match cx.authority {
+        // A seed file may have a policy that AWS would reject.
+        Authority::Operator => PolicyDocument::parse(text),
+        Authority::Open | Authority::Enforced(_) => PolicyDocument::validate(text),
+    };
+    let document = document.map_err(malformed)?;
     if !document.identities().all(|it| cx.may_name(it)) {
         return Err(malformed(PolicyError::InvalidPrincipals));
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context as _, ensure};
 use meridian_api::{Authentication, Throttle};
@@ -105,5 +105,19 @@ impl Access {
 /// The file cannot be read or is wrong.
 pub fn read_seed(file: &Path, placement: &Placement<'_>) -> anyhow::Result<Seed> {
     let text = read_secret_text(file, SEED_FILE)?;
-    read_any_seed(&text, placement).with_context(|| format!("in the seed file {}", file.display()))
+    let place = format!("in the seed file {}", file.display());
+    let seed = read_any_seed(&text, placement).with_context(|| place.clone())?;
+    for warning in seed.warnings() {
+        warn_once(format!("{place}: {warning}"));
+    }
+    Ok(seed)
+}
+
+/// A test run reads the same file for each of its clusters.
+fn warn_once(warning: String) {
+    static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    if logged.insert(warning.clone()) {
+        tracing::warn!("{warning}");
+    }
 }

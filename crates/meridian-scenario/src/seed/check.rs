@@ -77,10 +77,14 @@ fn check_key(key: &SeededKey) -> Result<(), (&'static str, String)> {
         return Err(("replicas", what.into()));
     }
     if let Some(policy) = key.policy_text() {
-        PolicyDocument::validate(&policy).map_err(|error| ("policy", error.to_string()))?;
+        PolicyDocument::parse(&policy).map_err(|error| ("policy", error.to_string()))?;
     }
     for alias in &key.aliases {
-        check_alias(alias).map_err(|what| ("aliases", what))?;
+        // Any other alias can be stored, and gets a warning if AWS would reject it.
+        let name = alias.strip_prefix("alias/").unwrap_or_default();
+        if name.is_empty() || name.starts_with("aws/") || name.contains(':') {
+            check_alias(alias).map_err(|what| ("aliases", what))?;
+        }
     }
     if !["AWS_KMS", "EXTERNAL"].contains(&key.origin.as_str()) {
         let origin = key.origin.escape_debug();

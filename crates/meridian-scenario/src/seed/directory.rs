@@ -16,7 +16,7 @@ impl Seed {
     /// Everybody in it.
     ///
     /// # Errors
-    /// A principal, a policy or a credential that AWS could not have.
+    /// A principal, a policy or a credential is malformed.
     pub fn directory(&self) -> Result<Directory, SeedError> {
         let mut directory = Directory::new();
         for account in &self.accounts {
@@ -61,7 +61,7 @@ fn add_role(directory: &mut Directory, account: &Account, role: &Role) -> Result
     let role_arn = account.role_arn(role);
     identity(directory, &role_arn, None, &role.policies)?;
     if let Some(trust) = &role.trust {
-        let checked = PolicyDocument::validate_trust(&policy_text(trust));
+        let checked = PolicyDocument::parse_trust(&policy_text(trust));
         checked.map_err(|error| SeedError::meaning(format!("{role_arn}: {error}")))?;
     }
     for session in &role.sessions {
@@ -90,7 +90,7 @@ fn identity(
     if directory.identity(arn).is_some() {
         return Err(SeedError::meaning(format!("duplicate principal {arn}")));
     }
-    let parse = |policy| PolicyDocument::validate_identity(&policy_text(policy));
+    let parse = |policy| PolicyDocument::parse_identity(&policy_text(policy));
     let policies: Result<Vec<PolicyDocument>, _> = policies.iter().map(parse).collect();
     let policies = policies.map_err(|error| SeedError::meaning(format!("{arn}: {error}")))?;
     Ok(directory.add(Identity::new(principal, policies)))
@@ -141,14 +141,20 @@ mod tests {
     }
 
     #[test]
-    fn accounts_and_policies_that_aws_could_not_have_are_refused() {
-        let spaced = "{Statement: {Sid: a b, Effect: Allow, Action: '*', Resource: '*'}}";
-        let bare = "{Statement: {Effect: Allow, Principal: '*', Action: 'sts:AssumeRole'}}";
+    fn malformed_accounts_and_policies_are_refused() {
+        let wrong = "{Statement: {Effect: Permit, Action: '*', Resource: '*'}}";
+        let bare = "{Statement: {Effect: Allow, Action: 'sts:AssumeRole'}}";
         for (account, wanted) in [
             ("organization: {id: shop}".into(), "invalid organization ID"),
             ("partition: aws-eu".into(), "use one of aws, aws-cn"),
-            (format!("users: [{{name: a, policies: [{spaced}]}}]"), "SID"),
-            (format!("roles: [{{name: a, trust: {bare}}}]"), "STAR"),
+            (
+                format!("users: [{{name: a, policies: [{wrong}]}}]"),
+                "Effect",
+            ),
+            (
+                format!("roles: [{{name: a, trust: {bare}}}]"),
+                "no principal",
+            ),
         ] {
             let mistake = mistake(&account);
             assert!(mistake.contains(wanted), "{mistake}");

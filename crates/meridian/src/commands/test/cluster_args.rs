@@ -96,6 +96,7 @@ impl ClusterArgs {
         AppOptions {
             as_aws: self.as_aws,
             real_aws: self.real_aws,
+            regions: self.regions.iter().map(ToString::to_string).collect(),
             isolate_tests: self.isolate == Isolation::Test,
             ..AppOptions::default()
         }

@@ -1,0 +1,66 @@
+//! What version 1 of the seed format accepts, although it is probably a mistake.
+
+use std::collections::BTreeMap;
+
+use meridian_iam::{PolicyDocument, PolicyError};
+
+use crate::key_rules::{check_alias, key_variable};
+use crate::seed::Seed;
+use crate::seed::account::policy_text;
+
+impl Seed {
+    /// One line for each policy or alias that AWS would reject, and for each ambiguous variable.
+    pub fn warnings(&self) -> Vec<String> {
+        [self.policy_warnings(), self.alias_warnings()].concat()
+    }
+
+    fn alias_warnings(&self) -> Vec<String> {
+        let (mut warnings, mut variables) = (Vec::new(), BTreeMap::new());
+        for (alias, id) in self.aliases() {
+            if let Err(why) = check_alias(alias) {
+                warnings.push(format!("AWS would reject an alias of key {id}: {why}"));
+            }
+            let variable = key_variable(alias);
+            if let Some((other, other_id)) = variables.insert(variable.clone(), (alias, id))
+                && other != alias
+                && other_id != id
+            {
+                warnings.push(format!(
+                    "{other} and {alias} both set {variable} in a test run; the last one wins"
+                ));
+            }
+        }
+        warnings
+    }
+
+    fn policy_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let mut check = |what: String, validated: Result<PolicyDocument, PolicyError>| {
+            if let Err(why) = validated {
+                warnings.push(format!("AWS would reject {what}: {why}"));
+            }
+        };
+        for account in &self.accounts {
+            let (users, roles) = (account.users.iter(), account.roles.iter());
+            let users = users.map(|it| (account.user_arn(it), &it.policies, &None));
+            let roles = roles.map(|it| (account.role_arn(it), &it.policies, &it.trust));
+            for (arn, policies, trust) in users.chain(roles) {
+                for (number, policy) in (1..).zip(policies) {
+                    let validated = PolicyDocument::validate_identity(&policy_text(policy));
+                    check(format!("policy {number} of {arn}"), validated);
+                }
+                if let Some(trust) = trust {
+                    let validated = PolicyDocument::validate_trust(&policy_text(trust));
+                    check(format!("the trust policy of {arn}"), validated);
+                }
+            }
+        }
+        for key in &self.keys {
+            if let Some(policy) = key.policy_text() {
+                let validated = PolicyDocument::validate(&policy);
+                check(format!("the policy of key {}", key.id), validated);
+            }
+        }
+        warnings
+    }
+}

@@ -196,6 +196,11 @@ impl Directory {
         !self.memberships.is_empty()
     }
 
+    /// All access keys, with their IDs.
+    pub fn access_keys(&self) -> impl Iterator<Item = (&String, &AccessKey)> {
+        self.access_keys.iter()
+    }
+
     /// The access key with this ID.
     pub fn access_key(&self, id: &str) -> Option<&AccessKey> {
         self.access_keys.get(id)

@@ -22,6 +22,7 @@ mod directory;
 mod evaluate;
 mod explain;
 mod json;
+pub mod legacy_arn;
 mod limits;
 mod moment;
 mod network;

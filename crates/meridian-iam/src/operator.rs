@@ -7,6 +7,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use crate::arn::ArnPattern;
+use crate::evaluate::EvaluationInput;
+use crate::legacy_arn::{self, LegacyVariables};
 use crate::moment;
 use crate::network::Network;
 use crate::pattern::{Case, Pattern, Reading, Variables};
@@ -125,8 +127,15 @@ impl Operator {
     }
 
     /// Does the operator hold for one value of the request?
-    pub(crate) fn holds(&self, value: &str, variables: &impl Variables) -> bool {
-        self.negated != self.wanted.fits(value, variables)
+    pub(crate) fn holds(&self, value: &str, input: &EvaluationInput<'_>) -> bool {
+        let fits_legacy = || {
+            let legacy = legacy_arn::of(value);
+            // `${aws:PrincipalArn}` may be compared with a stored tag or encryption context.
+            let differs = legacy.is_some() || legacy_arn::of(&input.query.principal.arn).is_some();
+            let value = legacy.as_deref().unwrap_or(value);
+            differs && self.wanted.fits(value, &LegacyVariables(input))
+        };
+        self.negated != (self.wanted.fits(value, input) || fits_legacy())
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::evaluate::EvaluationInput;
 use crate::json::Json;
+use crate::legacy_arn;
 use crate::policy_error::PolicyError;
 use crate::principal::{
     IdentityArn, IdentityKind, PrincipalKind, is_account, is_of_name, is_service,
@@ -134,7 +135,10 @@ impl Named {
                 };
             }
             (Named::Account(_), _) => false,
-            (Named::Identity(arn), _) => *arn == principal.arn || *arn == principal.policy_arn(),
+            (Named::Identity(arn), _) => {
+                legacy_arn::matches(arn, &principal.arn)
+                    || legacy_arn::matches(arn, principal.policy_arn())
+            }
             (Named::UniqueId(id), _) => {
                 let own = facts.values(USER_ID);
                 own.iter()
@@ -156,8 +160,11 @@ fn names_of(facts: &EvaluationInput<'_>) -> Vec<Vec<Named>> {
     let principal = facts.query.principal;
     let id = facts.values(USER_ID).pop().unwrap_or_default();
     let account = vec![Named::Account(principal.account.clone())];
-    let identity =
-        |arn: &str, id: &str| vec![Named::Identity(arn.into()), Named::UniqueId(id.into())];
+    let identity = |arn: &str, id: &str| {
+        let mut forms = vec![Named::Identity(arn.into()), Named::UniqueId(id.into())];
+        forms.extend(legacy_arn::of(arn).map(Named::Identity));
+        forms
+    };
     match &principal.kind {
         PrincipalKind::Root => vec![account],
         PrincipalKind::User { .. } | PrincipalKind::FederatedUser => {

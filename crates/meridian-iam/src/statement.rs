@@ -4,6 +4,7 @@ use crate::arn::ArnPattern;
 use crate::condition::Condition;
 use crate::evaluate::EvaluationInput;
 use crate::json::Json;
+use crate::legacy_arn;
 use crate::pattern::{Case, NoVariables, Pattern, Reading};
 use crate::policy_error::PolicyError;
 use crate::principals::{Naming, Principals};
@@ -160,7 +161,10 @@ impl Statement {
     }
 
     fn first_mismatch(&self, facts: &EvaluationInput<'_>) -> Option<Mismatch<'_>> {
-        let resource = |it: &ArnPattern| it.matches(facts.query.resource, facts);
+        let arn = facts.query.resource;
+        let resource = |it: &ArnPattern| {
+            it.matches(arn, facts) || legacy_arn::of(arn).is_some_and(|arn| it.matches(&arn, facts))
+        };
         if !self.resources.fits(resource) {
             return Some(Mismatch::Resource);
         }

@@ -1,6 +1,6 @@
 //! Principals as grants name them: accounts, users, roles and their sessions.
 
-use meridian_iam::{Naming, Partition};
+use meridian_iam::{Naming, Partition, legacy_arn};
 
 use crate::arn::{AccountId, RegionName};
 use crate::error::{ErrorCode, KmsError};
@@ -66,7 +66,7 @@ fn invalid(message: String) -> KmsError {
 /// How a principal names the caller with this ARN: a session acts as its role, and
 /// everybody in an account is of it.
 pub(crate) fn naming(principal: &str, caller: &str) -> Naming {
-    if caller == principal {
+    if legacy_arn::matches(principal, caller) {
         return Naming::Directly;
     }
     let (Some(caller), Some(principal)) = (split(caller), split(principal)) else {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use meridian_iam::Naming;
+use meridian_iam::{Naming, legacy_arn};
 use meridian_proto::v1::CreateGrantRequest;
 
 use crate::access::{grant_token, request_facts};
@@ -65,9 +65,17 @@ impl Party {
         }
     }
 
-    /// Both ways in which a stored grant can name it.
-    pub(crate) fn stored_forms(self, cx: &Context<'_>) -> [Party; 2] {
-        [self.bound(cx), self]
+    /// As release 0.1.0 stored it.
+    pub(crate) fn legacy(&self) -> Party {
+        match self {
+            Party::Principal(arn) => Party::Principal(legacy_arn::of(arn).unwrap_or(arn.clone())),
+            Party::Service(_) => self.clone(),
+        }
+    }
+
+    /// The ways in which a stored grant can name it.
+    pub(crate) fn stored_forms(self, cx: &Context<'_>) -> [Party; 3] {
+        [self.bound(cx), self.legacy(), self]
     }
 }
 

@@ -1,6 +1,6 @@
 //! The policies of users, roles and groups: inline ones, attached ones, and the boundary.
 
-use meridian_iam::{PolicyDocument, PolicyError};
+use meridian_iam::{PolicyDocument, PolicyError, legacy_arn};
 
 use super::entities::{find, stored_name};
 use super::page::Page;
@@ -27,11 +27,23 @@ pub(super) fn validate(cx: &QueryContext<'_>, text: &str) -> Result<(), IamError
         "CreatePolicy" | "CreatePolicyVersion" => PolicyDocument::validate_managed(text),
         _ => PolicyDocument::validate_identity(text),
     };
-    read.and_then(|_| PolicyDocument::validate_partition(text, cx.partition()))
+    read.and_then(|_| validate_partition(cx, text))
         .map_err(|error| match error {
             PolicyError::Refused(message) => IamError::malformed_policy(message),
             _ => IamError::malformed_policy("Syntax errors in policy."),
         })
+}
+
+/// A caller with a legacy ARN may also name resources as its region returns them.
+fn validate_partition(cx: &QueryContext<'_>, text: &str) -> Result<(), PolicyError> {
+    let signed_for = cx.caller.client.signed_region.as_ref();
+    let of_caller = PolicyDocument::validate_partition(text, cx.partition());
+    match signed_for.map(|it| it.partition()) {
+        Some(of_region) if cx.partition() == "aws" && legacy_arn::was_aws(of_region) => {
+            of_caller.or_else(|_| PolicyDocument::validate_partition(text, of_region))
+        }
+        _ => of_caller,
+    }
 }
 
 /// What counts for a quota of characters.

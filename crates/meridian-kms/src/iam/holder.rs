@@ -1,16 +1,16 @@
-//! Who holds an access key that IAM or STS has made here.
+//! Finds the holder of an access key.
 
 use std::sync::Arc;
 
 use meridian_crypto::Vault;
-use meridian_iam::TokenError;
 use meridian_iam::signature::SigningSecret;
+use meridian_iam::{Principal, PrincipalKind, TokenError};
 use serde::{Deserialize, Serialize};
 
 use crate::arn::AccountId;
 use crate::identity::ids;
-use crate::identity::unique_ids::split_session;
-use crate::identity::{Issued, Known};
+use crate::identity::unique_ids::{derived_entity_id, split_session};
+use crate::identity::{Account, Entity, Issued, Known};
 use crate::request::Caller;
 use crate::time::Timestamp;
 
@@ -106,7 +106,44 @@ fn of_user(
     if !key.active || token.is_some() {
         return Some(Holder::Refused(TokenError::Invalid));
     }
-    Some(Holder::Known(Caller {
+    Some(Holder::Known(as_caller(account, user)))
+}
+
+/// The caller of an access key that the seed file gives to `principal`. `changed` returns an account
+/// if IAM has changed it.
+///
+/// # Errors
+/// IAM has deactivated or deleted the key, or deleted its user or role.
+pub fn seeded_caller(
+    access_key_id: &str,
+    principal: &Principal,
+    changed: impl FnOnce(AccountId) -> Option<Arc<Account>>,
+) -> Result<Caller, TokenError> {
+    let id = principal.account.parse().map_err(|_| TokenError::Invalid)?;
+    if let Some(account) = changed(id)
+        && let Some(owner) = derived_entity_id(principal)
+    {
+        let owner = account.with_id(&owner).ok_or(TokenError::Invalid)?;
+        if account.revoked_seeded_keys.contains_key(access_key_id) {
+            return Err(TokenError::Invalid);
+        }
+        // A user can have been renamed.
+        if matches!(principal.kind, PrincipalKind::User { .. }) && owner.arn != principal.arn {
+            return Ok(as_caller(id, owner));
+        }
+    }
+    Ok(Caller {
+        account: id,
+        principal: principal.arn.clone(),
+        request_id: String::new(),
+        invocation: None,
+        client: Default::default(),
+        issued: None,
+    })
+}
+
+fn as_caller(account: AccountId, user: &Entity) -> Caller {
+    Caller {
         account,
         principal: user.arn.clone(),
         request_id: String::new(),
@@ -116,5 +153,5 @@ fn of_user(
             id: user.id.clone(),
             ..Issued::default()
         })),
-    }))
+    }
 }

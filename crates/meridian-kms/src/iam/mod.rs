@@ -25,6 +25,6 @@ mod tags;
 mod xml;
 
 pub use error::IamError;
-pub use holder::{Holder, IssuedKey, find_holder};
+pub use holder::{Holder, IssuedKey, find_holder, seeded_caller};
 pub use plan::{QueryContext, QueryPlan};
 pub use query_request::{IAM_VERSION, QueryRequest, STS_VERSION, lower_first};

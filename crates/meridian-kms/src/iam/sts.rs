@@ -1,7 +1,7 @@
 //! STS: sessions. Nothing is remembered of one: its token says everything.
 
-use meridian_iam::PolicyDocument;
 use meridian_iam::signature::date;
+use meridian_iam::{PolicyDocument, legacy_arn};
 
 use super::IamError;
 use super::entity_policies::length;
@@ -49,7 +49,10 @@ fn assume_role(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     let owner = owner.ok_or_else(|| IamError::validation(format!("{arn} is invalid")))?;
     let account = cx.heard.account(owner);
     // AWS does not say whether there is such a role.
-    let role = account.roles.values().find(|role| role.arn == *arn);
+    let role = account
+        .roles
+        .values()
+        .find(|role| legacy_arn::are_same(&role.arn, arn));
     let role = role.ok_or_else(|| {
         let reason = Reason::new(
             ReasonKind::NotFound,
@@ -190,11 +193,12 @@ fn get_session_token(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
         let message = "Cannot call GetSessionToken with session credentials";
         return Err(IamError::access_denied(message));
     }
-    let issued = caller.issued.as_deref().cloned().unwrap_or_default();
-    let issued = Issued {
-        is_administrator: matches!(cx.authority, Authority::Open),
-        ..issued
-    };
+    let mut issued = caller.issued.as_deref().cloned().unwrap_or_default();
+    issued.is_administrator = matches!(cx.authority, Authority::Open);
+    if issued.id.is_empty() && !issued.is_administrator {
+        // The session of a seeded user ends with that user too.
+        issued.id = cx.heard.id_of(&caller.principal).unwrap_or_default();
+    }
     let holder = (caller.account, caller.principal.clone());
     let mut xml = Xml::default();
     write_credentials(&mut xml, cx, holder, issued, seconds.unwrap_or(43_200));

@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use meridian_iam::{Identity, Limit, LimitKind, PolicyDocument, Principal, PrincipalKind};
+use meridian_iam::{
+    Identity, Limit, LimitKind, PolicyDocument, Principal, PrincipalKind, legacy_arn,
+};
 use serde::{Deserialize, Serialize};
 
 use super::unique_ids::split_session;
@@ -27,6 +29,16 @@ pub struct Account {
     pub instance_profiles: BTreeMap<String, Entity>,
     /// Managed policies, by ARN.
     pub policies: BTreeMap<String, ManagedPolicy>,
+    /// The access keys of the seed file that no longer work, by ID. Its other keys are not stored.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub revoked_seeded_keys: BTreeMap<String, Revocation>,
+}
+
+/// What IAM has done to an access key of the seed file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Revocation {
+    Deactivated,
+    Deleted,
 }
 
 /// A user, a role, a group or an instance profile.
@@ -171,13 +183,13 @@ impl Account {
         match &principal.kind {
             PrincipalKind::User { name } => {
                 let user = self.users.get(name);
-                user.filter(|user| user.arn == principal.arn)
+                user.filter(|user| legacy_arn::are_same(&user.arn, &principal.arn))
             }
             PrincipalKind::RoleSession { role_arn } => {
                 let role = self.roles.get(role_arn.rsplit('/').next()?);
                 // The ARN of a session does not have the path of its role.
                 let is_session = principal.arn != *role_arn;
-                role.filter(|role| is_session || role.arn == *role_arn)
+                role.filter(|role| is_session || legacy_arn::are_same(&role.arn, role_arn))
             }
             PrincipalKind::Root | PrincipalKind::FederatedUser | PrincipalKind::Service { .. } => {
                 None

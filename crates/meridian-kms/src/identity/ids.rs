@@ -58,7 +58,7 @@ pub fn may_be_issued(access_key_id: &str) -> bool {
 }
 
 /// The account in an access key ID; nothing for one that was not made like this.
-pub(crate) fn account_of(access_key_id: &str) -> Option<AccountId> {
+pub fn account_of(access_key_id: &str) -> Option<AccountId> {
     let letters = access_key_id
         .strip_prefix(LASTING)
         .or_else(|| access_key_id.strip_prefix(TEMPORARY))?;

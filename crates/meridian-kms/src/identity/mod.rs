@@ -12,10 +12,10 @@ mod known;
 pub(crate) mod service_linked;
 pub(crate) mod unique_ids;
 
-pub use account::{AccessKey, Account, Entity, Kind, ManagedPolicy, PolicyVersion};
+pub use account::{AccessKey, Account, Entity, Kind, ManagedPolicy, PolicyVersion, Revocation};
 pub use aws_managed::is_unknown_aws_policy;
 pub(crate) use entity_kind::EntityKind;
-pub use ids::may_be_issued;
+pub use ids::{account_of, may_be_issued};
 pub use issued::Issued;
 pub use known::Known;
 pub use service_linked::is_unknown_linked_service;

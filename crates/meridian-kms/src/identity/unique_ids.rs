@@ -44,7 +44,7 @@ impl Known<'_> {
     }
 
     /// The unique ID of a caller whose credential has none, if IAM or the seed knows the caller. It
-    /// is empty for a user or role of the seed that IAM has deleted, whose access keys remain.
+    /// is empty for a user or role of the seed that IAM has deleted.
     pub(crate) fn id_of_caller(&self, account: AccountId, arn: &str) -> Option<String> {
         self.id_of(arn).or_else(|| {
             let id = id_in(self.seeded.get(&account)?, arn)?;
@@ -107,7 +107,12 @@ fn id_in(account: &Account, arn: &str) -> Option<String> {
 
 /// The ID of a principal that IAM did not create.
 pub(crate) fn derived_id(arn: &str) -> Option<String> {
-    let principal = Principal::parse(arn).ok()?;
+    let id = derived_entity_id(&Principal::parse(arn).ok()?)?;
+    Some(with_session(id, arn))
+}
+
+/// The ID of that principal's user or role.
+pub(crate) fn derived_entity_id(principal: &Principal) -> Option<String> {
     let kind = match principal.kind {
         PrincipalKind::User { .. } => EntityKind::User,
         PrincipalKind::RoleSession { .. } => EntityKind::Role,
@@ -115,8 +120,7 @@ pub(crate) fn derived_id(arn: &str) -> Option<String> {
             return None;
         }
     };
-    let id = unique_id_of(kind.id_prefix(), principal.policy_arn());
-    Some(with_session(id, arn))
+    Some(unique_id_of(kind.id_prefix(), principal.policy_arn()))
 }
 
 fn with_session(id: String, arn: &str) -> String {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use meridian_iam::Naming;
+use meridian_iam::{Naming, legacy_arn};
 use meridian_proto::v1;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -174,7 +174,9 @@ impl Constraints {
 fn has_all(context: &BTreeMap<String, String>, pairs: &BTreeMap<String, String>) -> bool {
     pairs.iter().all(|(key, value)| {
         let mut given = context.iter();
-        given.any(|(other, given)| other.eq_ignore_ascii_case(key) && given == value)
+        given.any(|(other, given)| {
+            other.eq_ignore_ascii_case(key) && legacy_arn::are_same(given, value)
+        })
     })
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use meridian_iam::legacy_arn;
 use meridian_proto::v1::{CreateGrantRequest, CreateGrantResponse};
 use serde::{Deserialize, Serialize};
 
@@ -64,13 +65,8 @@ pub fn plan(
         retiring: by_arn.retiring.as_ref().map(|it| it.bound(cx)),
         ..by_arn.clone()
     };
-    // The request may repeat one whose grant was stored before its principals had unique IDs.
-    let repeated = by_arn
-        .name
-        .is_some()
-        .then(|| id(cx, &key.key, &by_arn, here));
-    let repeated = repeated.filter(|id| key.grants.contains_key(id));
-    let id = repeated.unwrap_or_else(|| id(cx, &key.key, &grant, here));
+    let arn = key.key.arn(here);
+    let id = earlier_id(cx, key, &arn, &by_arn).unwrap_or_else(|| id(cx, &arn, &grant));
     check_quota(key, id)?;
     stop_dry_run(request.dry_run)?;
     Ok(Planned::Commit(Change {
@@ -95,8 +91,24 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<CreateGrantResponse
     })
 }
 
+/// The ID of the named grant that a request repeats, if it was stored before its principals had
+/// unique IDs, or with legacy ARNs.
+fn earlier_id(cx: &mut Context<'_>, key: &Key, arn: &str, by_arn: &Grant) -> Option<GrantId> {
+    by_arn.name.as_ref()?;
+    let legacy = legacy_arn::of(arn).map(|arn| {
+        let grant = Grant {
+            grantee: by_arn.grantee.legacy(),
+            retiring: by_arn.retiring.as_ref().map(Party::legacy),
+            ..by_arn.clone()
+        };
+        id(cx, &arn, &grant)
+    });
+    let mut ids = [id(cx, arn, by_arn)].into_iter().chain(legacy);
+    ids.find(|id| key.grants.contains_key(id))
+}
+
 /// With a name the ID follows from the request, without one it is drawn.
-fn id(cx: &mut Context<'_>, key: &KeyRef, grant: &Grant, here: &RegionName) -> GrantId {
+fn id(cx: &mut Context<'_>, key_arn: &str, grant: &Grant) -> GrantId {
     if grant.name.is_none() {
         let mut bytes = [0; 32];
         cx.entropy.fill(&mut bytes);
@@ -109,8 +121,7 @@ fn id(cx: &mut Context<'_>, key: &KeyRef, grant: &Grant, here: &RegionName) -> G
     // They are a set: their order does not matter.
     undated.operations.sort();
     let request = serde_json::to_vec(&undated).expect("a grant has no unrepresentable part");
-    let arn = key.arn(here);
-    GrantId(cx.vault.grant_id(&[arn.as_bytes(), &request]))
+    GrantId(cx.vault.grant_id(&[key_arn.as_bytes(), &request]))
 }
 
 fn parties(

@@ -7,6 +7,7 @@
 //! their region (R6).
 
 use meridian_crypto::{ImportToken, KeySpec, Material, MaterialId, Sealed, Vault};
+use meridian_iam::legacy_arn;
 use meridian_proto::v1::{ImportKeyMaterialRequest, ImportKeyMaterialResponse};
 use serde::{Deserialize, Serialize};
 
@@ -325,7 +326,7 @@ fn open_token(
 ) -> Result<ImportToken, KmsError> {
     let invalid = || KmsError::bare(ErrorCode::InvalidImportTokenException);
     let token = cx.vault.open_token(bytes).map_err(|_| invalid())?;
-    if token.key_arn != key.key.arn(region.name()) {
+    if !legacy_arn::matches(&token.key_arn, &key.key.arn(region.name())) {
         return Err(invalid());
     }
     let given_at_ms = token.expires_at_ms - TOKEN_LIFE_MS;

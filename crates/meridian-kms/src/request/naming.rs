@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use meridian_iam::legacy_arn;
+
 use crate::arn::{AccountId, AliasName, AliasRef, KeyId, KeyRef, KmsArn, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
@@ -121,11 +123,10 @@ impl Region {
     }
 }
 
-/// Earlier releases wrote `aws` in all partitions but China and GovCloud, and applications
-/// store those ARNs next to their ciphertexts.
+/// Applications store legacy ARNs next to their ciphertexts.
 fn is_partition_of(named: &str, region: &RegionName) -> bool {
     let own = region.partition();
-    named == own || (named == "aws" && !matches!(own, "aws-cn" | "aws-us-gov"))
+    named == own || (named == "aws" && legacy_arn::was_aws(own))
 }
 
 /// The alias is not in this region.

@@ -65,6 +65,7 @@ pub fn account() -> Account {
             "instance-profile",
         ),
         policies: BTreeMap::from([(policy_arn(), policy)]),
+        revoked_seeded_keys: BTreeMap::new(),
     }
 }
 

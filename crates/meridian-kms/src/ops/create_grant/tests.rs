@@ -356,3 +356,29 @@ fn a_key_has_at_most_50_000_grants_and_the_same_one_is_made_again() {
     .unwrap();
     us.call(named("one too many")).unwrap();
 }
+
+#[test]
+fn a_named_grant_with_legacy_arns_is_not_created_again() {
+    let mut here = TestRegion::new("us-iso-east-1");
+    let key = here.create();
+    let named = |grantee: &str| CreateGrantRequest {
+        name: Some("orders".into()),
+        grantee_principal: Some(grantee.into()),
+        ..request(&key, &["Encrypt"])
+    };
+    here.call(named(ALICE)).unwrap();
+    let mut stored = Key::clone(here.region.key(&here.reference(&key)).unwrap());
+    let mut grant = stored.grants.values().next().unwrap().clone();
+    grant.created = Default::default();
+    let arn = format!("arn:aws:kms:us-iso-east-1:111122223333:key/{key}");
+    let encoded = serde_json::to_vec(&grant).unwrap();
+    let id = GrantId(here.vault.grant_id(&[arn.as_bytes(), &encoded]));
+    stored.grants = [(id, grant)].into_iter().collect();
+    let mut upgraded = here.region.clone();
+    upgraded.put(stored);
+    here.put_back(&upgraded);
+    for grantee in [ALICE, "arn:aws-iso:iam::111122223333:user/alice"] {
+        let repeated = here.call(named(grantee)).unwrap();
+        assert_eq!(repeated.grant_id, Some(id.to_string()), "{grantee}");
+    }
+}

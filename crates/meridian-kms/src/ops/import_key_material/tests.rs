@@ -397,3 +397,15 @@ fn a_fault_has_tokens_expire_before_their_day_is_over() {
     us.tokens_expire_after_ms = None;
     us.import(&key, 1, "EXISTING_KEY_MATERIAL").unwrap();
 }
+
+#[test]
+fn a_token_with_the_legacy_arn_of_its_key_works() {
+    let mut here = TestRegion::new("us-iso-east-1");
+    let key = here.create_external(false);
+    let mut request = here.import_request(&key, &[1; 32]).unwrap();
+    let sealed = request.import_token.take().unwrap();
+    let mut token = here.vault.open_token(&sealed).unwrap();
+    token.key_arn = format!("arn:aws:kms:us-iso-east-1:111122223333:key/{key}");
+    request.import_token = Some(here.vault.seal_token(&token, &mut here.entropy).into());
+    here.call(request).unwrap();
+}

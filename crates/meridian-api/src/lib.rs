@@ -27,6 +27,7 @@ pub use auth::authentication::Authentication;
 pub use backend::cluster::Cluster;
 pub use backend::health::RegionHealth;
 pub use backend::kms::{AuditContext, KeySetStates, Kms};
+pub use backend::last_known_iam::LastKnownIam;
 pub use backend::machine_clock::machine_now_ms;
 pub use backend::regions::Scope;
 pub use error::admin_error::AdminError;

@@ -118,6 +118,7 @@ static FRONT: LazyLock<Port> = LazyLock::new(|| {
     let key = AccessKey::new(identity, Zeroizing::new(SECRET.into()), None);
     directory.add_access_key(ACCESS_KEY_ID, key);
     let front = ApiConfig {
+        iam: None,
         health: Arc::new(|_: &RegionName| true),
         cluster: Arc::new(Silent),
         scope: Scope::Cluster,

@@ -6,10 +6,11 @@ use http::header::HOST;
 use http::request::Parts;
 use meridian_iam::signature::SignedRequest;
 use meridian_iam::{AccessKey, Directory, PrincipalKind};
-use meridian_kms::iam::{Holder as HeldBy, IssuedKey};
+use meridian_kms::iam::{Holder as HeldBy, IssuedKey, seeded_caller};
 use meridian_kms::{AccountId, Caller, RegionName};
 
 use crate::auth::sigv4::Credential;
+use crate::backend::last_known_iam::LastKnownIam;
 use crate::backend::machine_clock::machine_now_ms;
 use crate::error::protocol_error::ProtocolError;
 
@@ -109,12 +110,14 @@ pub(crate) fn token(head: &Parts) -> Option<&str> {
 /// issued elsewhere.
 ///
 /// # Errors
-/// The key cannot be used, or the request was not signed with its secret.
+/// The key cannot be used, or the request was not signed with its secret. A key that only this
+/// cluster can have issued, but that nobody holds, gets `if_unknown`.
 pub(crate) fn issued(
     key: IssuedKey,
     credential: &Credential<'_>,
     (head, body): (&Parts, &[u8]),
     now_ms: i64,
+    if_unknown: ProtocolError,
 ) -> Result<Option<Caller>, ProtocolError> {
     let sent = Sent::new(head, body);
     let verified = key
@@ -124,7 +127,7 @@ pub(crate) fn issued(
         HeldBy::Known(caller) => verified.map(|()| Some(caller)).map_err(Into::into),
         HeldBy::Refused(error) => Err(error.into()),
         // Only this cluster knows the secret: the key was deleted, or is not known here yet.
-        HeldBy::Unknown if verified.is_ok() => Err(ProtocolError::UnrecognizedClient),
+        HeldBy::Unknown if verified.is_ok() => Err(if_unknown),
         HeldBy::Unknown => Ok(None),
     }
 }
@@ -134,13 +137,14 @@ impl Holder<'_> {
     ///
     /// # Errors
     /// The request was not signed with the holder's secret, or not today, or
-    /// lacks the token of a session.
+    /// lacks the token of a session, or IAM has revoked the access key.
     pub(crate) fn caller(
         &self,
         credential: &Credential<'_>,
         region: &RegionName,
         (head, body): (&Parts, &[u8]),
         request_id: &str,
+        iam: Option<&dyn LastKnownIam>,
     ) -> Result<Caller, ProtocolError> {
         let (key, now_ms) = match self {
             Holder::Anybody { default_account } => {
@@ -161,15 +165,8 @@ impl Holder<'_> {
         key.check_token(token(head), *now_ms)?;
         let principal = &key.identity().principal;
         Ok(Caller {
-            account: principal
-                .account
-                .parse()
-                .map_err(|_| ProtocolError::UnrecognizedClient)?,
-            principal: principal.arn.clone(),
             request_id: request_id.to_owned(),
-            invocation: None,
-            client: Default::default(),
-            issued: None,
+            ..seeded_caller(credential.access_key_id, principal, |id| iam?.account(id))?
         })
     }
 }

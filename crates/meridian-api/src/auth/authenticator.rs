@@ -5,11 +5,13 @@ use std::sync::Arc;
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use http::request::Parts;
+use meridian_iam::PrincipalKind;
 use meridian_kms::{AccountId, Caller, RegionName, identity};
 
 use crate::auth::authentication::{Authentication, Holder, issued, token};
 use crate::auth::sigv4::{self, Credential};
 use crate::backend::kms::Kms;
+use crate::backend::last_known_iam::LastKnownIam;
 use crate::backend::regions::Regions;
 use crate::error::protocol_error::ProtocolError;
 use crate::request::client::client_info;
@@ -23,6 +25,7 @@ pub(crate) const UNKNOWN_REGION: &str = "Credential should be scoped to a valid 
 pub(crate) struct Authenticator {
     pub(crate) regions: Regions,
     pub(crate) authentication: Authentication,
+    pub(crate) iam: Option<Arc<dyn LastKnownIam>>,
     /// The account of a caller whose credentials name none.
     pub(crate) default_account: AccountId,
     pub(crate) accepts_unsigned: bool,
@@ -37,12 +40,24 @@ pub(crate) struct Authenticated {
     pub(crate) caller: Caller,
 }
 
+/// What a request is for, which decides the IAM state that its access key is checked against.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// KMS, IAM or STS: the state of the request's region, or the last known one while it is down.
+    Service,
+    /// An operation on the cluster that needs a permission: the last known state, so that no fault
+    /// locks out its author.
+    Administration,
+    /// One that needs none. It also works at a node that has no state yet.
+    Status,
+}
+
 impl Authenticator {
     /// Authenticates a request to KMS.
     ///
     /// # Errors
     /// The signature is missing or wrong.
-    pub(crate) fn authenticate(
+    pub(crate) async fn authenticate(
         &self,
         head: &Parts,
         body: &[u8],
@@ -54,7 +69,9 @@ impl Authenticator {
             caller = sigv4::root(self.default_account, &region, request_id);
         } else {
             let credential = Credential::parse(head.headers.get(AUTHORIZATION))?;
-            let holder = self.holder(&credential, (head, body))?;
+            let holder = self
+                .holder(Purpose::Service, &credential, (head, body))
+                .await?;
             (region, kms) = self.regions.get(credential.region).ok_or_else(|| {
                 let region = credential.region;
                 tracing::warn!(
@@ -64,7 +81,13 @@ impl Authenticator {
                 unknown_region()
             })?;
             credential.check_service()?;
-            caller = holder.caller(&credential, &region, (head, body), request_id)?;
+            caller = holder.caller(
+                &credential,
+                &region,
+                (head, body),
+                request_id,
+                self.iam.as_deref(),
+            )?;
             caller.invocation = self.invocation_id(&head.headers);
         }
         caller.client = client_info(&head.headers, &head.extensions);
@@ -89,16 +112,22 @@ impl Authenticator {
     ///
     /// # Errors
     /// The signature is missing or wrong.
-    pub(crate) fn identify(
+    pub(crate) async fn identify(
         &self,
-        head: &Parts,
-        body: &[u8],
+        purpose: Purpose,
+        (head, body): (&Parts, &[u8]),
         request_id: &str,
     ) -> Result<(Caller, RegionName, String), ProtocolError> {
         let credential = Credential::parse(head.headers.get(AUTHORIZATION))?;
-        let holder = self.holder(&credential, (head, body))?;
+        let holder = self.holder(purpose, &credential, (head, body)).await?;
         let region: RegionName = credential.region.parse().map_err(|_| unknown_region())?;
-        let mut caller = holder.caller(&credential, &region, (head, body), request_id)?;
+        let mut caller = holder.caller(
+            &credential,
+            &region,
+            (head, body),
+            request_id,
+            self.iam.as_deref(),
+        )?;
         caller.invocation = self.invocation_id(&head.headers);
         caller.client = client_info(&head.headers, &head.extensions);
         caller.client.signed_region = Some(region.clone());
@@ -137,20 +166,53 @@ impl Authenticator {
         !self.is_open() || credential().is_some_and(|it| identity::may_be_issued(it.access_key_id))
     }
 
-    fn holder(
+    async fn holder(
         &self,
+        purpose: Purpose,
         credential: &Credential<'_>,
         (head, body): (&Parts, &[u8]),
     ) -> Result<Holder<'_>, ProtocolError> {
         let id = credential.access_key_id;
-        if identity::may_be_issued(id)
-            && let Some(key) = self.regions.issued_key(credential.region, id, token(head))
-            && let Some(caller) =
-                issued(key, credential, (head, body), self.authentication.now_ms())?
-        {
-            return Ok(Holder::Issued(caller));
+        let holder = self.authentication.holder(credential, self.default_account);
+        let is_revocable = matches!(&holder, Ok(Holder::Known { key, .. })
+            if key.identity().principal.kind != PrincipalKind::Root);
+        let may_be_issued = identity::may_be_issued(id);
+        let Some(iam) = self.iam.as_ref().filter(|_| is_revocable || may_be_issued) else {
+            return holder;
+        };
+        let mut is_known = true;
+        if let Some(caught_up) = iam.catching_up() {
+            if purpose != Purpose::Status {
+                caught_up.await;
+            }
+            is_known = iam.is_known();
         }
-        self.authentication.holder(credential, self.default_account)
+        let needs_state = !is_known && purpose != Purpose::Status;
+        if may_be_issued {
+            let in_region = || self.regions.issued_key(credential.region, id, token(head));
+            let (key, is_current) = match (purpose == Purpose::Service).then(in_region) {
+                Some(Some(key)) => (Some(key), true),
+                Some(None) => (iam.holder(id, token(head)), false),
+                None => (iam.holder(id, token(head)), is_known),
+            };
+            let if_unknown = match is_current {
+                true => ProtocolError::UnrecognizedClient,
+                false => ProtocolError::IamUnavailable,
+            };
+            let now_ms = self.authentication.now_ms();
+            if let Some(key) = key
+                && let Some(caller) = issued(key, credential, (head, body), now_ms, if_unknown)?
+            {
+                return match needs_state {
+                    true => Err(ProtocolError::IamUnavailable),
+                    false => Ok(Holder::Issued(caller)),
+                };
+            }
+        }
+        match is_revocable && needs_state {
+            true => Err(ProtocolError::IamUnavailable),
+            false => holder,
+        }
     }
 }
 

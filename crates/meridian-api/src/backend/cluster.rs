@@ -21,7 +21,8 @@ pub trait Cluster: Send + Sync + 'static {
         Some(kms)
     }
 
-    /// Looks up an access key that this cluster's IAM or STS issued, as a region knows it.
+    /// Looks up an access key that this cluster's IAM or STS issued, as a region knows it. `None`
+    /// while that region is down or catching up.
     fn holder(
         &self,
         _region: &str,

@@ -3,5 +3,6 @@
 pub(crate) mod cluster;
 pub(crate) mod health;
 pub(crate) mod kms;
+pub(crate) mod last_known_iam;
 pub(crate) mod machine_clock;
 pub(crate) mod regions;

@@ -25,6 +25,8 @@ pub(crate) enum ProtocolError {
     IncompleteSignature(String),
     /// An unknown access key ID, or a session token that does not belong to it.
     UnrecognizedClient,
+    /// Nothing here can tell whether the access key is still valid.
+    IamUnavailable,
     /// An expired session token.
     ExpiredToken,
     /// A credential for another endpoint, or a signature that does not match the request.
@@ -43,6 +45,7 @@ impl ProtocolError {
             ProtocolError::MissingAuthenticationToken => "MissingAuthenticationTokenException",
             ProtocolError::IncompleteSignature(_) => "IncompleteSignatureException",
             ProtocolError::UnrecognizedClient => "UnrecognizedClientException",
+            ProtocolError::IamUnavailable => "ServiceUnavailable",
             ProtocolError::ExpiredToken => "ExpiredTokenException",
             ProtocolError::InvalidSignature(_) => "InvalidSignatureException",
             ProtocolError::Serialization(_) => "SerializationException",
@@ -61,6 +64,9 @@ impl ProtocolError {
             ProtocolError::UnrecognizedClient => {
                 Some("The security token included in the request is invalid.")
             }
+            ProtocolError::IamUnavailable => {
+                Some("The access key cannot be checked while the region is down or catching up.")
+            }
             ProtocolError::ExpiredToken => {
                 Some("The security token included in the request is expired")
             }
@@ -74,6 +80,7 @@ impl ProtocolError {
         match self {
             ProtocolError::RequestEntityTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             ProtocolError::RequestTimeout => StatusCode::REQUEST_TIMEOUT,
+            ProtocolError::IamUnavailable => StatusCode::SERVICE_UNAVAILABLE,
             ProtocolError::UnknownOperation
             | ProtocolError::MissingAuthenticationToken
             | ProtocolError::IncompleteSignature(_)
@@ -90,6 +97,7 @@ impl ProtocolError {
             ProtocolError::UnknownOperation => Code::Unimplemented,
             ProtocolError::RequestEntityTooLarge => Code::ResourceExhausted,
             ProtocolError::RequestTimeout => Code::DeadlineExceeded,
+            ProtocolError::IamUnavailable => Code::Unavailable,
             ProtocolError::MissingAuthenticationToken
             | ProtocolError::IncompleteSignature(_)
             | ProtocolError::UnrecognizedClient

@@ -82,7 +82,9 @@ where
         region,
         kms,
         caller,
-    } = authenticator.authenticate(head, &body, &observation.request_id)?;
+    } = authenticator
+        .authenticate(head, &body, &observation.request_id)
+        .await?;
     observation.region = Some(region.clone());
 
     let json: &[u8] = if is_unsigned && body.is_empty() {

@@ -12,7 +12,7 @@ use meridian_kms::Partition;
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::identity::{is_unknown_aws_policy, is_unknown_linked_service};
 
-use crate::auth::authenticator::Authenticator;
+use crate::auth::authenticator::{Authenticator, Purpose};
 use crate::auth::presigned;
 use crate::error::call_error::CallError;
 use crate::error::message_size::http_message;
@@ -134,7 +134,9 @@ async fn call(
     request: &QueryRequest,
     observation: &mut Observation<'_>,
 ) -> Result<String, IamError> {
-    let identified = authenticator.identify(head, body, &observation.request_id);
+    let identified = authenticator
+        .identify(Purpose::Service, (head, body), &observation.request_id)
+        .await;
     let (caller, region, user_id) = identified.map_err(|error| iam_error(&error))?;
     let (service, regions, region) = (
         Service::of(request),
@@ -227,6 +229,7 @@ fn iam_error(error: &ProtocolError) -> IamError {
         ProtocolError::IncompleteSignature(_) => (400, "IncompleteSignature"),
         ProtocolError::UnrecognizedClient => (403, "InvalidClientTokenId"),
         ProtocolError::ExpiredToken => (403, "ExpiredToken"),
+        ProtocolError::IamUnavailable => (503, "ServiceUnavailable"),
         ProtocolError::InvalidSignature(_) => (403, "SignatureDoesNotMatch"),
         ProtocolError::RequestEntityTooLarge => (413, "RequestEntityTooLarge"),
         ProtocolError::RequestTimeout => (408, "RequestTimeout"),

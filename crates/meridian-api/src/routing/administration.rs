@@ -16,10 +16,10 @@ use http::{Method, StatusCode};
 use meridian_kms::{Caller, ErrorCode, KmsError};
 use meridian_proto::proto_json::request_to_json;
 use serde_json::{Value, json};
-use tonic::Status;
+use tonic::{Code, Status};
 
 use crate::audit::pending_record::AuditLog;
-use crate::auth::authenticator::Authenticator;
+use crate::auth::authenticator::{Authenticator, Purpose};
 use crate::error::admin_error::AdminError;
 use crate::error::call_error::grpc_status;
 use crate::error::protocol_error::ProtocolError;
@@ -115,11 +115,18 @@ async fn admit(State(guard): State<Arc<Guard>>, request: Request, next: Next) ->
         false => Ok(&body[..]),
     };
     let request_id = request_id::fresh();
-    let identify = |message| authenticator.identify(&head, message, &request_id);
-    let caller = message
-        .clone()
-        .and_then(identify)
-        .map(|(caller, _, _)| caller);
+    let purpose = call
+        .action
+        .map_or(Purpose::Status, |_| Purpose::Administration);
+    let identified = match message.clone() {
+        Ok(message) => {
+            authenticator
+                .identify(purpose, (&head, message), &request_id)
+                .await
+        }
+        Err(error) => Err(error),
+    };
+    let caller = identified.map(|(caller, _, _)| caller);
     let record = audit_log.map(|log| {
         let mut record = log.begin(&request_id, &head);
         let parameters = parameters(is_grpc, &head, message.unwrap_or_default());
@@ -180,7 +187,11 @@ impl Denial {
             true => self.status.into_http(),
             false => {
                 let why = json!({"error": self.status.message()});
-                (StatusCode::FORBIDDEN, Json(why)).into_response()
+                let status = match self.status.code() {
+                    Code::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+                    _ => StatusCode::FORBIDDEN,
+                };
+                (status, Json(why)).into_response()
             }
         }
     }

@@ -11,6 +11,7 @@ use crate::auth::authentication::Authentication;
 use crate::auth::authenticator::Authenticator;
 use crate::backend::cluster::Cluster;
 use crate::backend::health::RegionHealth;
+use crate::backend::last_known_iam::LastKnownIam;
 use crate::backend::regions::{Regions, Scope};
 use crate::limits::throttle::Throttle;
 use crate::limits::validator::Validator;
@@ -28,6 +29,8 @@ pub struct ApiConfig {
     pub scope: Scope,
     pub health: Arc<dyn RegionHealth>,
     pub authentication: Authentication,
+    /// `None` for a cluster without IAM.
+    pub iam: Option<Arc<dyn LastKnownIam>>,
     /// Enforces request quotas.
     pub throttle: Option<Arc<Throttle>>,
     /// The metrics and the request log.
@@ -77,6 +80,7 @@ impl ApiConfig {
                 scope: self.scope,
             },
             authentication: self.authentication,
+            iam: self.iam,
             default_account: self.options.default_account,
             accepts_unsigned: self.options.accepts_unsigned,
             reads_invocation_id: self.is_recorded,

@@ -192,6 +192,7 @@ impl FakeCluster {
     fn port(self: &Arc<Self>, scope: Scope, authentication: Authentication, more: Router) -> Port {
         let observer = self.log.clone();
         ApiConfig {
+            iam: None,
             health: Arc::new(|_: &RegionName| true),
             cluster: self.clone(),
             scope,

@@ -3,5 +3,6 @@
 pub mod call_interceptor;
 pub mod chaos_service;
 pub mod cluster_control;
+pub mod iam_state;
 pub mod permissions;
 pub mod verdict;

@@ -5,10 +5,9 @@ use std::sync::Arc;
 
 use axum::http::Method;
 use meridian_api::{AdministrativeCall, Authorizer, machine_now_ms};
-use meridian_kms::{Authority, Region, Timestamp, may_administer};
+use meridian_kms::{Authority, Timestamp, may_administer};
 
-use crate::config::access::Principals;
-use crate::routing::all_regions::AllRegions;
+use crate::admin::iam_state::IamState;
 
 const INJECT_FAULT: Option<&str> = Some("meridian:InjectFault");
 const ADVANCE_CLOCK: Option<&str> = Some("meridian:AdvanceClock");
@@ -104,15 +103,10 @@ pub fn find(method: &Method, path: &str) -> Option<AdministrativeCall> {
     found.map(|(name, action, _)| AdministrativeCall { name, action })
 }
 
-/// Has policies decide, as for a call of IAM. Any node knows the principals; while none runs, those
-/// of the seed count, so that somebody can start the nodes again.
-pub fn authorizer(regions: Arc<AllRegions>, principals: Arc<Principals>) -> Authorizer {
+/// The caller's last known policies decide.
+pub fn authorizer(iam: Arc<IamState>) -> Authorizer {
     Arc::new(move |caller, action| {
-        let newest = regions.any_node().map(|it| it.node().view.applied());
-        let region = newest.unwrap_or_else(|| Arc::new(Region::new(regions.home())));
-        let known = principals.known(&region);
-        let issued = caller.issued.as_deref();
-        let identity = known.identity(caller.account, &caller.principal, issued);
+        let identity = iam.identity(caller);
         let authority = Authority::Enforced(identity.as_deref());
         may_administer((authority, caller), action, Timestamp(machine_now_ms()))
     })

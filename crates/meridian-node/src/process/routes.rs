@@ -108,13 +108,14 @@ impl Process {
         let administration = Administration {
             routes,
             find: permissions::find,
-            judge: permissions::authorizer(self.regions.clone(), self.access.principals.clone()),
+            judge: permissions::authorizer(self.iam.clone()),
         };
         ApiConfig {
             cluster,
             scope,
             health: Arc::new(readiness),
             authentication: self.access.authentication.clone(),
+            iam: Some(self.iam.clone()),
             throttle: self.access.throttle.clone(),
             observer: Arc::new(RequestObserver {
                 metrics: self.metrics.clone(),

@@ -13,6 +13,7 @@ use meridian_scenario::seed::Seed;
 use meridian_tls::ServerTls;
 
 use crate::admin::cluster_control::LifecycleSlot;
+use crate::admin::iam_state::IamState;
 use crate::audit::audit_log::{AuditFiles, AuditLog};
 use crate::config::access::Access;
 use crate::config::node_config::NodeConfig;
@@ -69,6 +70,8 @@ pub struct Process {
     pub lifecycle: LifecycleSlot,
     /// Who may call, and how fast.
     pub access: Access,
+    /// The last known IAM state.
+    pub iam: Arc<IamState>,
     /// The audit log, if one is kept.
     pub audit: Option<Arc<AuditLog>>,
     /// The keys that the cluster begins with.
@@ -162,6 +165,11 @@ impl Process {
             for_clients: settings.tls.clone(),
         });
         Ok(Process {
+            iam: Arc::new(IamState {
+                generation: generation.clone(),
+                principals: access.principals.clone(),
+                vault: settings.secrets.vault(&node.region),
+            }),
             regions: Arc::new(AllRegions::new(directory.clone(), nodes, &generation)),
             directory,
             secrets: Arc::new(settings.secrets),

@@ -95,16 +95,6 @@ impl AllRegions {
         self.read().get(name).cloned()
     }
 
-    /// A node of this process that runs.
-    pub fn any_node(&self) -> Option<NodeKms> {
-        self.read().values().find_map(|it| it.pick())
-    }
-
-    /// The region where IAM writes.
-    pub fn home(&self) -> RegionName {
-        self.directory.home().clone()
-    }
-
     /// The regions that have nodes in this process.
     pub fn here(&self) -> BTreeMap<RegionName, Arc<LocalRegion>> {
         self.read().clone()

@@ -33,12 +33,18 @@ impl CurrentGeneration {
         current.clone()
     }
 
+    pub fn states(&self) -> Arc<RegionStates> {
+        let current = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        current.states.clone()
+    }
+
     /// Begins the next generation, and moves the directory of the process to its network. All nodes
     /// have to be in this process, and stopped.
     pub fn advance(&self, directory: &Directory) {
         directory.replace_network(Network::in_memory());
         let recorder = self.get().recorder.map(|it| it.reset());
         let next = Generation::new(directory, recorder);
+        next.states.follow_reset_of(&self.get().states);
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = next;
     }
 }

@@ -75,8 +75,11 @@ impl NodeKms {
         }
     }
 
-    /// Who holds an access key, if IAM or STS has made it here.
+    /// Who holds an access key, if IAM or STS has made it here. `None` until the node has caught up.
     pub fn holder(&self, id: &str, token: Option<&str>) -> Option<IssuedKey> {
+        if !self.node().has_caught_up() {
+            return None;
+        }
         let region = self.services.node.view.applied();
         let now = self.services.node.now(&region);
         let (known, vault) = (self.services.node.heard(&region), &self.services.vault);

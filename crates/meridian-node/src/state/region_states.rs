@@ -23,6 +23,8 @@ struct Newest {
     /// The regions in which a node has caught up with the log. The state of any other may be older
     /// than its data directory.
     caught_up: BTreeSet<RegionName>,
+    /// The state of each region before a reset, until the region has caught up again.
+    before_reset: States,
 }
 
 impl RegionStates {
@@ -54,8 +56,36 @@ impl RegionStates {
 
     /// A node of this region has applied everything that was committed before it started.
     pub fn has_caught_up(&self, region: &RegionName) {
-        self.0
-            .send_if_modified(|newest| newest.caught_up.insert(region.clone()));
+        self.0.send_if_modified(|newest| {
+            newest.before_reset.remove(region);
+            newest.caught_up.insert(region.clone())
+        });
+    }
+
+    pub fn has_any_caught_up(&self) -> bool {
+        !self.0.borrow().caught_up.is_empty()
+    }
+
+    /// False while the process has neither stored data nor heard from a leader.
+    pub fn is_known(&self) -> bool {
+        let newest = self.0.borrow();
+        let has_data = newest.states.values().any(|it| it.position().step > 0);
+        has_data || !newest.caught_up.is_empty() || !newest.before_reset.is_empty()
+    }
+
+    /// These states replace `previous` in a reset.
+    pub fn follow_reset_of(&self, previous: &RegionStates) {
+        let mut states = States::new();
+        previous.for_each_last_known(|it| drop(states.insert(it.name().clone(), it.clone())));
+        self.0.send_modify(|newest| newest.before_reset = states);
+    }
+
+    /// Visits the last known state of each region. During a reset, that is the one before it.
+    pub fn for_each_last_known(&self, visit: impl FnMut(&Arc<Region>)) {
+        let newest = self.0.borrow();
+        let (states, before_reset) = (newest.states.values(), &newest.before_reset);
+        let current = states.filter(|it| !before_reset.contains_key(it.name()));
+        current.chain(before_reset.values()).for_each(visit);
     }
 
     /// Waits for the next state of any region, counted from this call.

@@ -26,8 +26,9 @@ pub(super) async fn verify(
     body: Body,
 ) -> Result<Body, ProtocolError> {
     let body = read_grpc(body).await?;
-    let Authenticated { region, caller, .. } =
-        authenticator.authenticate(head, grpc_message(&body)?, "")?;
+    let Authenticated { region, caller, .. } = authenticator
+        .authenticate(head, grpc_message(&body)?, "")
+        .await?;
     // On an open cluster, the metadata may override any other caller.
     if !authenticator.is_open() || caller.issued.is_some() {
         head.extensions.insert(Signed { region, caller });

@@ -3,8 +3,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The version that everything is written in.
+/// The version that everything else is written in.
 pub const FORMAT: u8 = 1;
+
+/// The version of the entries and records about seeding, which releases up to 0.2.0 do not know.
+pub(crate) const SEEDING_FORMAT: u8 = 3;
 
 /// Most entries, facts and records fit into so many bytes, and are written without growing.
 const USUAL_BYTES_MAX: usize = 1000;
@@ -13,7 +16,9 @@ const USUAL_BYTES_MAX: usize = 1000;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// Written by a later release.
-    #[error("format version {0} is not known; this release reads version {FORMAT}")]
+    #[error(
+        "format version {0} is not known; this release reads versions {FORMAT} and {SEEDING_FORMAT}"
+    )]
     Version(u8),
     /// Damaged, or never ours.
     #[error("not a {what}: {error}")]
@@ -35,8 +40,12 @@ impl FormatError {
 }
 
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
+    encode_as(FORMAT, value)
+}
+
+pub(crate) fn encode_as<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(USUAL_BYTES_MAX);
-    bytes.push(FORMAT);
+    bytes.push(version);
     serde_json::to_writer(&mut bytes, value).expect("everything in it is representable");
     // The log keeps its entries in memory, with whatever room they have left.
     bytes.as_slice().into()
@@ -54,7 +63,7 @@ pub(crate) fn decode<T: for<'de> Deserialize<'de>>(
 /// What follows the version; nothing if there is none, which nobody can read.
 pub(crate) fn without_version(bytes: &[u8]) -> Result<&[u8], FormatError> {
     match bytes.split_first() {
-        Some((&FORMAT, rest)) => Ok(rest),
+        Some((&(FORMAT | SEEDING_FORMAT), rest)) => Ok(rest),
         Some((&version, _)) => Err(FormatError::Version(version)),
         None => Ok(bytes),
     }

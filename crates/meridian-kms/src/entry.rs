@@ -15,7 +15,7 @@ use crate::error::KmsError;
 use crate::identity::Account;
 use crate::ops::{self, RequestChange};
 use crate::planning::managed_key;
-use crate::region::{Region, Standing, Use, automatic_rotation, rotation_end};
+use crate::region::{Region, SeedStep, Standing, Use, automatic_rotation, rotation_end};
 use crate::replication::fact::Fact;
 use crate::request::Response;
 use crate::time::Timestamp;
@@ -108,12 +108,17 @@ pub enum Change {
     },
     /// A region has to hear of every account that IAM has changed.
     TellAccounts(RegionName),
+    /// A step of seeding has finished.
+    Seeded(SeedStep),
 }
 
 impl Entry {
     /// The form that goes into the log.
     pub fn encode(&self) -> Vec<u8> {
-        encoding::encode(self)
+        match self.change {
+            Change::Seeded(_) => encoding::encode_as(encoding::SEEDING_FORMAT, self),
+            _ => encoding::encode(self),
+        }
     }
 
     /// Reads what [`Entry::encode`] wrote.
@@ -169,6 +174,7 @@ impl Region {
                 }
             }
             Change::TellAccounts(peer) => self.tell_accounts(peer),
+            Change::Seeded(step) => self.record_seed_step(step),
             Change::Request(change) => return CommitResult::Answered(ops::apply(self, change)),
         }
         CommitResult::Done
@@ -186,11 +192,11 @@ mod tests {
         assert_eq!(error, FormatError::Version(2));
         assert_eq!(
             error.to_string(),
-            "format version 2 is not known; this release reads version 1"
+            "format version 2 is not known; this release reads versions 1 and 3"
         );
         assert!(matches!(
-            Region::from_records([("R", b"\x03other")].into_iter()),
-            Err(FormatError::Version(3))
+            Region::from_records([("R", b"\x04other")].into_iter()),
+            Err(FormatError::Version(4))
         ));
     }
 

@@ -60,7 +60,10 @@ pub use ops::replicate_key::is_of_unknown_region;
 pub use ops::rotate_key_on_demand::ROTATION_TAKES_MS;
 pub use plan::Plan;
 pub use reason::{Reason, ReasonKind};
-pub use region::{Feed, OlderPart, Position, Region, RegionClock, Standing, Use, WATCH_KEY_SET};
+pub use region::{
+    Feed, OlderPart, Position, Region, RegionClock, SeedDigest, SeedStep, Seeded, Standing, Use,
+    WATCH_KEY_SET,
+};
 pub use replication::about::About;
 pub use replication::fact::{Fact, FactError, SharedFact};
 pub use replication::feeding::{Acknowledgement, Feeding};

@@ -22,6 +22,7 @@ mod older_view;
 mod peer;
 mod records;
 pub mod rotation_end;
+mod seeded;
 mod shared_policies;
 
 use std::sync::Arc;
@@ -44,6 +45,7 @@ pub use key_set_state::WATCH_KEY_SET;
 pub use last_usage::Use;
 pub use older_view::OlderPart;
 pub use peer::{Peer, Standing};
+pub use seeded::{SeedDigest, SeedStep, Seeded};
 
 /// Everything that one region has agreed on.
 #[derive(Clone, PartialEq, Eq)]
@@ -61,6 +63,7 @@ pub struct Region {
     uses: imbl::OrdMap<KeyRef, Use>,
     key_stores: KeyStores,
     accounts: imbl::OrdMap<AccountId, Arc<Account>>,
+    seeded: Seeded,
     deadlines: imbl::OrdSet<(Timestamp, KeyRef)>,
     rotations_due: imbl::OrdSet<(Timestamp, KeyRef)>,
 }
@@ -81,6 +84,7 @@ impl Region {
             uses: Default::default(),
             key_stores: Default::default(),
             accounts: Default::default(),
+            seeded: Seeded::default(),
             deadlines: Default::default(),
             rotations_due: Default::default(),
         }

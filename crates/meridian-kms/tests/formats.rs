@@ -210,6 +210,26 @@ fn an_old_log_comes_to_the_state_that_it_always_came_to() {
 }
 
 #[test]
+fn entries_and_records_about_seeding_have_version_3() {
+    const KEY: &str = "111122223333/1234abcd-12ab-34cd-56ef-1234567890ab";
+    let empty = Region::new(fixture::region(STORED[0]));
+    let mut seeded = empty.clone();
+    for step in [
+        &format!(r#"{{"Key":{{"key":"{KEY}","digest":"0a"}}}}"#),
+        r#""File""#,
+    ] {
+        let line = format!(r#"<3>{{"at":1,"leader":0,"change":{{"Seeded":{step}}}}}"#);
+        let entry = Entry::decode(&bytes(&line)).unwrap();
+        assert_eq!(readable(&entry.encode()), line);
+        seeded.apply(&entry);
+    }
+    let stored = records(&seeded);
+    assert_eq!(stored[1..], ["d\t<3>true", &format!("d{KEY}\t<3>\"0a\"")]);
+    assert!(region(&stored).unwrap() == seeded);
+    fixture::check_records(&fixture::store(seeded), &empty);
+}
+
+#[test]
 fn facts_are_read_and_written_as_ever() {
     let lines = golden("facts_v1.txt");
     let facts: Vec<Fact> = lines

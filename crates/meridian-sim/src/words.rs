@@ -24,6 +24,7 @@ pub(crate) fn of_change(change: &Change) -> String {
         Change::AutomaticRotation(change) => format!("automatic rotation of {}", change.key),
         Change::RotationEnds(key) => format!("the rotation of {key} ends"),
         Change::Account { id, .. } => format!("IAM changes account {id}"),
+        Change::Seeded(_) => "a step of seeding".to_owned(),
         Change::TellAccounts(peer) => format!("all accounts are queued for {peer}"),
     }
 }

@@ -7,8 +7,15 @@ impl Region {
     /// Answers another region's question from what is agreed here, where nobody
     /// is asked for a permission.
     pub fn answer(&self, question: &PreflightQuestion) -> PreflightAnswer {
+        let key = self.key(&question.key);
+        let regions = key
+            .iter()
+            .flat_map(|it| it.shared.replicas.keys().chain([&it.shared.primary]));
+        let is_seeded = self.seeded().keys.contains_key(&question.key);
         PreflightAnswer {
-            state: self.key(&question.key).map(|key| key.state(self.name())),
+            state: key.map(|key| key.state(self.name())),
+            was_deleted: self.has_deleted(&question.key),
+            seeded_regions: is_seeded.then(|| regions.cloned().collect()),
             ..PreflightAnswer::default()
         }
     }

@@ -5,6 +5,8 @@
 //! |---|---|
 //! | `R` | the region's name and time |
 //! | `a`, account and name | an alias |
+//! | `d` | that a seed file was applied to its end |
+//! | `d`, account and ID | the digest of a key's entry in the seed file |
 //! | `f`, peer | the position that the next fact for the peer will have |
 //! | `f`, peer, `/`, position in 8 bytes | a fact that is due to the peer |
 //! | `g`, account and ID | what remains of a deleted key |
@@ -28,9 +30,9 @@ use serde::de::Error as _;
 use serde::{Deserialize, Serialize};
 use serde_json::{Error, from_str};
 
-use super::{Position, Region};
+use super::{Position, Region, SeedDigest, Seeded};
 use crate::arn::RegionName;
-use crate::encoding::{FormatError, encode, without_version};
+use crate::encoding::{FormatError, SEEDING_FORMAT, encode, encode_as, without_version};
 use crate::key::Key;
 use crate::key_set::Gone;
 use crate::key_store::CustomKeyStore;
@@ -44,6 +46,7 @@ mod tests;
 // Kinds of records. The region's own comes before all others.
 const REGION: u8 = b'R';
 const ALIAS: u8 = b'a';
+const SEEDED: u8 = b'd';
 const FEED: u8 = b'f';
 const GONE: u8 = b'g';
 const ACCOUNT: u8 = b'i';
@@ -85,6 +88,7 @@ impl Region {
             uses,
             key_stores,
             accounts,
+            seeded,
             deadlines: _,
             rotations_due: _,
         } = self;
@@ -95,6 +99,7 @@ impl Region {
         let empty = Region::new(name.clone());
         let old = earlier.unwrap_or(&empty);
         compare(&old.aliases, aliases, named(ALIAS), encode, each);
+        compare_seeded(&old.seeded, seeded, each);
         compare_feeds(&comparable(&old.feeds), &comparable(feeds), each);
         compare(&old.gone, gone, named(GONE), encode, each);
         compare(&old.accounts, accounts, named(ACCOUNT), encode, each);
@@ -167,6 +172,10 @@ impl Region {
         match *kind {
             ALIAS => {
                 self.aliases.insert(parse(name)?, from_str(value)?);
+            }
+            SEEDED if name.is_empty() => self.seeded.has_finished = from_str(value)?,
+            SEEDED => {
+                self.seeded.keys.insert(parse(name)?, from_str(value)?);
             }
             FEED => self.restore_feed(name, value)?,
             GONE => {
@@ -255,6 +264,15 @@ fn compare<K: Ord, V: PartialEq>(
             DiffItem::Remove(name, _) => each(key(name), None),
         }
     }
+}
+
+fn compare_seeded(old: &Seeded, new: &Seeded, each: Each<'_>) {
+    if old.has_finished != new.has_finished {
+        let value = new.has_finished.then(|| encode_as(SEEDING_FORMAT, &true));
+        each(vec![SEEDED], value);
+    }
+    let value = |digest: &SeedDigest| encode_as(SEEDING_FORMAT, digest);
+    compare(&old.keys, &new.keys, named(SEEDED), value, each);
 }
 
 /// While a peer is away its feed grows with the number of keys, so each fact

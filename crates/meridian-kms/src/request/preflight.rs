@@ -31,6 +31,12 @@ pub struct PreflightAnswer {
     /// AccessDeniedException.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub denied: Option<String>,
+    /// Whether it has deleted its key with that ID.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_deleted: bool,
+    /// If it has finished seeding the key: the regions that have the key now, as far as it knows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seeded_regions: Option<Vec<RegionName>>,
     /// It said nothing: it cannot be reached.
     #[serde(skip)]
     pub is_missing: bool,

@@ -1,22 +1,13 @@
-//! A key of a seed, put into a region by the node that leads there.
-//!
-//! A key that is there already is left as it is if it is what the seed says; otherwise nothing
-//! goes on.
-//!
-//! Each step of a key waits for a Raft commit. Keys do not depend on each other, so many are under
-//! way at once, and their steps share commits and disk flushes.
+//! Applies one entry of a seed file, at the leader of a region. Each step adds only what is missing.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
-use futures::StreamExt as _;
-use futures::stream::FuturesOrdered;
+use anyhow::{Context as _, anyhow, bail, ensure};
 use meridian_api::CallError;
 use meridian_crypto::KeySpec;
 use meridian_kms::{
-    AccountId, Change, Chosen, Grant, Key, KeyId, KeyRef, Region, RegionName, Request, Response,
+    AccountId, AliasRef, Change, Chosen, Grant, Key, KeyRef, Region, RegionName, Request, Response,
 };
 use meridian_proto::v1::{
     CreateAliasRequest, EnableKeyRotationRequest, ImportKeyMaterialRequest,
@@ -24,8 +15,8 @@ use meridian_proto::v1::{
 };
 use meridian_scenario::call::ImportType;
 use meridian_scenario::import;
-use meridian_scenario::seed::{Seed, SeededKey, SeededMaterial};
-use meridian_serving::{NotCommitted, Views as _};
+use meridian_scenario::seed::{SeededKey, SeededMaterial};
+use meridian_serving::Views as _;
 use tokio::sync::Mutex;
 
 use crate::seeding::{seed_check, seed_requests};
@@ -35,115 +26,116 @@ use crate::serving::operator;
 /// How long a replica may take to hear of its key and its materials.
 const REPLICATED_WITHIN: Duration = Duration::from_secs(30);
 
-/// How many keys are under way at once.
-const KEYS_AT_ONCE: usize = 256;
-
-/// Puts every key where it is missing in the region of a node that leads.
-///
-/// # Errors
-/// A key exists with other properties, which are named, or the region refuses it; or another region
-/// has not told of a key in time, or the node does not lead any more. Of several errors, it is
-/// that of the first key.
-pub async fn put_all(seed: &Seed, kms: &NodeKms) -> anyhow::Result<()> {
-    let region = &kms.node().region;
-    if !kms.node().barrier().await {
-        return Err(CallError::NoLeader.into());
-    }
-    // The region's own keys first, which wait for nobody.
-    let (own, mut replicas) = seed
-        .keys
-        .iter()
-        .partition::<Vec<_>, _>(|key| key.region == *region);
-    replicas.retain(|key| key.replicas.contains(region));
-    let mut keys = own.into_iter().chain(replicas);
-    let long_plan = Mutex::new(());
-    let mut under_way = FuturesOrdered::new();
-    let error = loop {
-        for key in keys.by_ref().take(KEYS_AT_ONCE - under_way.len()) {
-            under_way.push_back(put_one(key, kms, &long_plan));
-        }
-        match under_way.next().await {
-            None => return Ok(()),
-            Some(Ok(())) => {}
-            Some(Err(error)) => break error,
-        }
-    };
-    if is_temporary(&error) {
-        // The next attempt would repeat an abandoned proposal, and be refused if both commit.
-        while under_way.next().await.is_some() {}
-    }
-    Err(error)
-}
-
-/// Whether another attempt of [`put_all`] may succeed.
+/// Whether another attempt may succeed.
 pub fn is_temporary(error: &anyhow::Error) -> bool {
     let call_failed = error.downcast_ref::<CallError>();
     call_failed.is_some_and(CallError::may_be_repeated)
 }
 
-/// Whether an error of [`put_all`] is about a replica of another region's key.
-pub fn is_about_replica(error: &anyhow::Error) -> bool {
-    let key = error.downcast_ref::<FailedKey>();
-    key.is_some_and(|it| it.is_replica)
-}
-
-/// The context of an error.
-#[derive(Debug)]
-struct FailedKey {
-    id: KeyId,
-    is_replica: bool,
-}
-
-impl fmt::Display for FailedKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "seeding key {}", self.id)
-    }
-}
-
-async fn put_one(key: &SeededKey, kms: &NodeKms, long_plan: &Mutex<()>) -> anyhow::Result<()> {
-    let account: AccountId = key.account.parse().context("an account was checked")?;
-    let putting = KeySeeder {
-        kms,
-        key,
-        account,
-        long_plan,
-    };
-    let put = putting.put().await;
-    put.with_context(|| FailedKey {
-        id: key.id,
-        is_replica: key.region != kms.node().region,
-    })
-}
-
 /// One key on its way.
-struct KeySeeder<'a> {
-    kms: &'a NodeKms,
-    key: &'a SeededKey,
-    account: AccountId,
+pub struct KeySeeder<'a> {
+    pub kms: &'a NodeKms,
+    pub key: &'a SeededKey,
+    pub account: AccountId,
+    /// Whether the region's records show that the entry is new or edited. An existing key then has
+    /// to match it. Otherwise such a key is from an interrupted attempt or from a release without
+    /// records, and keeps what clients have changed.
+    pub file_has_changed: bool,
     /// Held while an RSA key is created. That blocks the thread, and many in a row would keep Raft
     /// from its heartbeats.
-    long_plan: &'a Mutex<()>,
+    pub long_plan: &'a Mutex<()>,
 }
 
 impl KeySeeder<'_> {
-    async fn put(&self) -> anyhow::Result<()> {
+    pub async fn put(&self) -> anyhow::Result<()> {
         let is_primary = *self.region() == self.key.region;
-        if is_primary && self.found().is_none() {
-            self.create().await?;
+        let existed = self.found().is_some();
+        if !existed && !self.create_or_await().await? {
+            self.warn("it was deleted");
+            return Ok(());
         }
         for material in self.imported() {
-            self.import(material).await?;
+            self.unless_changed(self.import(material).await)?;
         }
         if is_primary {
-            self.rotate().await?;
-            self.replicate().await?;
-            self.grant().await?;
+            self.unless_changed(self.rotate().await)?;
+            self.unless_changed(self.replicate(existed).await)?;
+            self.unless_changed(self.grant().await)?;
         }
-        self.name().await?;
+        self.unless_changed(self.name().await)?;
         self.share().await?;
         let found = self.until(|_| true).await?;
-        let vault = self.kms.vault();
-        seed_check::check(self.key, &found, self.region(), vault)
+        seed_check::check_immutable(self.key, &found, self.region(), self.kms.vault())?;
+        self.keep_difference(seed_check::check_mutable(self.key, &found, self.region()))
+    }
+
+    /// Creates the primary key, or waits for the replica. False if the key stays deleted.
+    async fn create_or_await(&self) -> anyhow::Result<bool> {
+        let keeps_deletion = !self.file_has_changed;
+        if keeps_deletion && self.kms.node().view.newest().has_deleted(&self.reference()) {
+            return Ok(false);
+        }
+        if *self.region() == self.key.region {
+            // Once the key exists, a taken alias looks like one that a client has moved.
+            if keeps_deletion {
+                self.key
+                    .aliases
+                    .iter()
+                    .try_for_each(|it| self.check_alias_is_free(it))?;
+            }
+            return self.create().await.map(|()| true);
+        }
+        let Err(timeout) = self.until(|_| true).await else {
+            return Ok(true);
+        };
+        // This region may have lost its data, including the record of a replica that it deleted.
+        let answer = operator::ask(self.kms, &self.key.region, self.reference()).await;
+        match answer.ok().and_then(|it| it.seeded_regions) {
+            Some(regions) if keeps_deletion && !regions.contains(self.region()) => Ok(false),
+            _ => Err(timeout),
+        }
+    }
+
+    /// A failed comparison is an error only if the file has changed.
+    fn keep_difference(&self, compared: anyhow::Result<()>) -> anyhow::Result<()> {
+        match compared {
+            Err(difference) if !self.file_has_changed => {
+                self.warn(&format!("{difference:#}"));
+                Ok(())
+            }
+            compared => compared,
+        }
+    }
+
+    /// A step that is refused because a client has changed the key's state is such a difference.
+    fn unless_changed(&self, step: anyhow::Result<()>) -> anyhow::Result<()> {
+        let is_changed =
+            |it: Arc<Key>| seed_check::has_changed_state(self.key, &it, self.kms.vault());
+        match &step {
+            Err(error) if !is_temporary(error) && self.found().is_some_and(is_changed) => {
+                self.keep_difference(step)
+            }
+            _ => step,
+        }
+    }
+
+    fn warn(&self, why: &str) {
+        let (region, key) = (self.region(), self.key.id);
+        tracing::warn!(%region, %key, why, "keeping a change to a key of the seed file");
+    }
+
+    fn check_alias_is_free(&self, name: &str) -> anyhow::Result<()> {
+        let alias = name.parse().map(|name| AliasRef {
+            account: self.account,
+            name,
+        });
+        let region = self.kms.node().view.newest();
+        ensure!(
+            !alias.is_ok_and(|it| region.aliases().contains_key(&it)),
+            "creating {name} in {}: AlreadyExistsException: the alias belongs to another key",
+            self.region()
+        );
+        Ok(())
     }
 
     fn region(&self) -> &RegionName {
@@ -213,8 +205,22 @@ impl KeySeeder<'_> {
         let ids = vault.possible_material_ids(&self.key.id, &read);
         let knows = |key: &Key| key.shared.materials.iter().any(|it| ids.contains(&it.id));
         let is_primary = *self.region() == self.key.region;
-        let key = self.until(|key| is_primary || knows(key)).await?;
+        let key = match self.until(|key| is_primary || knows(key)).await {
+            Ok(key) => key,
+            Err(timeout) => {
+                // If the primary region has finished, a client has deleted this pending material.
+                let answer = operator::ask(self.kms, &self.key.region, self.reference()).await?;
+                return match answer.seeded_regions {
+                    Some(_) => self.keep_difference(Err(timeout)),
+                    None => Err(timeout),
+                };
+            }
+        };
         if ids.iter().any(|id| key.sealed(id).is_some()) {
+            return Ok(());
+        }
+        if is_primary && knows(&key) && !self.file_has_changed {
+            self.warn("its imported key material was deleted or has expired");
             return Ok(());
         }
         // Keys that are not symmetric have one material for life.
@@ -281,10 +287,17 @@ impl KeySeeder<'_> {
         Ok(())
     }
 
-    async fn replicate(&self) -> anyhow::Result<()> {
+    async fn replicate(&self, existed: bool) -> anyhow::Result<()> {
         for replica in &self.key.replicas {
             let key = self.found().context("the key was there")?;
             if key.shared.primary != *replica && !key.shared.replicas.contains_key(replica) {
+                if existed
+                    && !self.file_has_changed
+                    && self.kms.node().directory.names().contains(replica)
+                    && operator::ask(self.kms, replica, key.key).await?.was_deleted
+                {
+                    continue;
+                }
                 let request = seed_requests::replicate_key(self.key, replica);
                 let what = || format!("replicating it to {replica}");
                 self.call(Request::ReplicateKey(request), what).await?;
@@ -299,10 +312,10 @@ impl KeySeeder<'_> {
             let key = self.found().context("the key was there")?;
             let named = |it: &&Grant| it.name.as_deref() == Some(name);
             match key.grants.values().find(named) {
-                Some(found) => ensure!(
-                    seed_check::is_same_grant(grant, found),
+                Some(found) if seed_check::is_same_grant(grant, found) => {}
+                Some(_) => self.keep_difference(Err(anyhow!(
                     "the grant {name} already exists in {region} with different properties"
-                ),
+                )))?,
                 None => {
                     let request = seed_requests::create_grant(self.key, grant);
                     let what = || format!("creating the grant {name}");
@@ -317,6 +330,10 @@ impl KeySeeder<'_> {
         let key = self.until(|_| true).await?;
         for name in &self.key.aliases {
             if !key.aliases.iter().any(|alias| alias.as_str() == name) {
+                if let Err(taken) = self.check_alias_is_free(name) {
+                    self.keep_difference(Err(taken))?;
+                    continue;
+                }
                 let request = CreateAliasRequest {
                     alias_name: Some(name.to_owned()),
                     target_key_id: Some(self.key.id.to_string()),
@@ -339,12 +356,7 @@ impl KeySeeder<'_> {
             key: self.reference(),
             consumers,
         };
-        let shared = self.kms.node().propose(change).await;
-        shared.map_err(|error| match error {
-            NotCommitted::NotLeader => CallError::NoLeader,
-            NotCommitted::Unknown(_) => CallError::Timeout { definite: false },
-        })?;
-        Ok(())
+        Ok(operator::commit(self.kms, change).await?)
     }
 
     async fn call(

@@ -1,7 +1,7 @@
 //! The keys of a seed, on their way into the regions: the leader of each region puts there what
 //! the region has to have.
 //!
-//! What comes from another region is waited for, and what is there is left as it is. So a seed can
+//! What comes from another region is waited for, and a region records what it has. So a seed can
 //! be applied at every start, and it does not matter how many leaders a region has meanwhile.
 
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ use meridian_scenario::seed::Seed;
 use tokio::sync::watch;
 
 use crate::background::leadership::until_leading;
-use crate::seeding::key_seeder;
+use crate::seeding::{key_seeder, region_seeder};
 use crate::serving::kms::NodeKms;
 
 /// Pause before the leader tries again.
@@ -100,7 +100,7 @@ impl Seeding {
         let mut status = kms.node().watch_status();
         while until_leading(&mut status).await && !self.is_done(region) {
             let Some(seed) = self.seed() else { return };
-            let ended = key_seeder::put_all(&seed, &kms).await;
+            let ended = region_seeder::put_all(&seed, &kms).await;
             drop(seed);
             let Err(error) = ended else {
                 tracing::info!(%region, "the keys of the seed file are ready");
@@ -111,7 +111,9 @@ impl Seeding {
                 region,
                 match key_seeder::is_temporary(&error) {
                     true => Progress::Waits(why),
-                    false if key_seeder::is_about_replica(&error) => Progress::RefusesReplica(why),
+                    false if region_seeder::is_about_replica(&error) => {
+                        Progress::RefusesReplica(why)
+                    }
                     false => Progress::Refuses(why),
                 },
             );

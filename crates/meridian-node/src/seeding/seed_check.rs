@@ -6,16 +6,31 @@ use meridian_kms::identity::is_seeded_policy;
 use meridian_kms::{Grant, Key, RegionName, Role};
 use meridian_scenario::seed::{SeededGrant, SeededKey};
 
-/// Compares a key.
+/// Compares the properties that no request can change.
 ///
 /// # Errors
 /// Names the first property that is another one.
-pub fn check(
+pub fn check_immutable(
     key: &SeededKey,
     found: &Key,
     region: &RegionName,
     vault: &Vault,
 ) -> anyhow::Result<()> {
+    let shared = &found.shared;
+    let properties = [
+        ("spec", shared.spec.name() == key.spec),
+        ("usage", shared.usage.name() == key.usage),
+        ("origin", shared.origin.name() == key.origin),
+        ("key material", has_given_material(key, found, vault)),
+    ];
+    ensure_same(&properties, region)
+}
+
+/// Compares the other properties.
+///
+/// # Errors
+/// As [`check_immutable`].
+pub fn check_mutable(key: &SeededKey, found: &Key, region: &RegionName) -> anyhow::Result<()> {
     let shared = &found.shared;
     let replicas: Vec<&RegionName> = shared.replicas.keys().collect();
     let mut wanted: Vec<&RegionName> = key.replicas.iter().collect();
@@ -23,9 +38,6 @@ pub fn check(
     let is_primary = matches!(found.role, Role::Primary { .. });
     let policy = key.policy_text();
     let properties = [
-        ("spec", shared.spec.name() == key.spec),
-        ("usage", shared.usage.name() == key.usage),
-        ("origin", shared.origin.name() == key.origin),
         ("primary region", shared.primary == key.region),
         ("replicas", !is_primary || replicas == wanted),
         ("description", found.description == key.description),
@@ -38,9 +50,30 @@ pub fn check(
             "resource share",
             Some(&found.consumers) == key.consumers().as_ref(),
         ),
-        ("key material", has_given_material(key, found, vault)),
     ];
-    for (name, same) in properties {
+    ensure_same(&properties, region)
+}
+
+/// Whether a key is in a state that seeding never leaves it in, and that can make a step fail.
+pub fn has_changed_state(key: &SeededKey, found: &Key, vault: &Vault) -> bool {
+    let shared = &found.shared;
+    let given = key.materials.iter().filter_map(|it| key.read(it));
+    let given: Vec<_> = given
+        .flat_map(|it| vault.possible_material_ids(&key.id, &it))
+        .collect();
+    let mut ids = shared.materials.iter().map(|it| &it.id);
+    let has_other_imports = key.origin == "EXTERNAL"
+        && matches!(found.role, Role::Primary { .. })
+        && ids.any(|id| !given.contains(id) || found.sealed(id).is_none());
+    !found.enabled
+        || found.deletion.is_some()
+        || shared.primary != key.region
+        || shared.hand_over.is_some()
+        || has_other_imports
+}
+
+fn ensure_same(properties: &[(&str, bool)], region: &RegionName) -> anyhow::Result<()> {
+    for &(name, same) in properties {
         ensure!(
             same,
             "the key already exists in {region}, and differs from the seed file in its {name}"

@@ -3,8 +3,11 @@
 
 use meridian_api::CallError;
 use meridian_chaos::Staleness;
-use meridian_kms::{AccountId, Caller, Request, Response};
-use meridian_serving::{Attempt, serve_at_leader};
+use meridian_kms::{
+    AccountId, Caller, Change, KeyRef, PreflightAnswer, PreflightQuestion, RegionName, Request,
+    Response,
+};
+use meridian_serving::{Attempt, NotCommitted, serve_at_leader};
 
 use crate::serving::client_call::{ClientCall, MakeChosen};
 use crate::serving::kms::NodeKms;
@@ -34,4 +37,37 @@ pub async fn call(
         Attempt::Answered(_, answer) => answer,
         Attempt::NotLeader => Err(CallError::NoLeader),
     }
+}
+
+/// Commits a change that no request makes.
+///
+/// # Errors
+/// The node does not lead, or has no quorum.
+pub async fn commit(kms: &NodeKms, change: Change) -> Result<(), CallError> {
+    match kms.node().propose(change).await {
+        Ok(_) => Ok(()),
+        Err(NotCommitted::NotLeader) => Err(CallError::NoLeader),
+        Err(NotCommitted::Unknown(_)) => Err(CallError::Timeout { definite: false }),
+    }
+}
+
+/// Asks another region about its key.
+///
+/// # Errors
+/// The region does not respond.
+pub async fn ask(
+    kms: &NodeKms,
+    region: &RegionName,
+    key: KeyRef,
+) -> Result<PreflightAnswer, CallError> {
+    let question = PreflightQuestion {
+        region: region.clone(),
+        key,
+        primary_for: None,
+    };
+    let answer = kms.services.links.preflight(&question).await;
+    answer.map_err(|error| CallError::Unavailable {
+        definite: true,
+        message: format!("{region} does not respond: {}", error.0),
+    })
 }

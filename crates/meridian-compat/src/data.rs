@@ -1,4 +1,4 @@
-//! Converts an old data directory at start.
+//! Converts an old data directory at start. The caller holds the lock of the directory.
 //!
 //! | | old | current |
 //! |---|---|---|

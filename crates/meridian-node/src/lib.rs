@@ -34,6 +34,7 @@ pub use audit::audit_log::AuditFiles;
 pub use config::node_config::{Fsync, NodeConfig, Peer, TlsFiles};
 pub use config::overrides::NodeOverrides;
 pub use config::xks::XksSettings;
+pub use disk::lock::{DataInUse, DataLock};
 pub use faults::injection::Injection;
 pub use http::replays::Replays;
 pub use meridian_api::OtherServices;

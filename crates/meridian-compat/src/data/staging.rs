@@ -66,9 +66,6 @@ pub(super) fn convert(
         return Ok(None);
     }
     let convert = || {
-        // Another process may be converting. NFS cannot lock a directory, which is no reason to stop.
-        let lock = File::open(root)?;
-        let _ = lock.lock();
         let mut staging = Staging {
             directory: root.join(UNFINISHED),
             locked: Vec::new(),

@@ -1,5 +1,6 @@
-//! Data directories: durable file creation, and the files that say whose data they hold.
+//! Data directories: their lock, durable file creation, and the files that say whose data they hold.
 
 pub mod durable;
+pub mod lock;
 pub mod members_file;
 pub mod ownership;

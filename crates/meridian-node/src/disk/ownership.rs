@@ -17,6 +17,9 @@ use crate::disk::durable;
 /// key and of the cluster's secret.
 const OWNER: &str = "meridian-owner-v1";
 
+/// Where a node's note is, in its directory.
+const OWNER_FILE: &str = "owner";
+
 /// First word of a region's note; then the number of its nodes.
 const NODES: &str = "meridian-nodes-v1";
 
@@ -35,7 +38,7 @@ const IF_REFUSED: &str = "Empty the directory only if the other nodes refused th
 pub fn claim(data_dir: &Path, region: &RegionName, vault: &Vault) -> anyhow::Result<()> {
     let [root, cluster] = vault.check_values().map(hex::encode);
     let noted = noted(
-        &data_dir.join("owner"),
+        &data_dir.join(OWNER_FILE),
         OWNER,
         [region.as_str(), &root, &cluster],
     )?;
@@ -96,6 +99,13 @@ pub fn refuse_left_out(data_dir: &Path, regions: &[RegionName]) -> anyhow::Resul
         data_dir.display(),
         all.join(",")
     )
+}
+
+/// Whether this is the data directory of a node or of `meridian up`.
+pub fn holds_data(directory: &Path) -> bool {
+    // Only a directory with key files is listed, because others may be large.
+    let has_regions = || regions_in(directory).is_ok_and(|it| !it.is_empty());
+    directory.join(OWNER_FILE).is_file() || (directory.join("secrets").is_dir() && has_regions())
 }
 
 /// The names of the regions that have data there, in alphabetical order.

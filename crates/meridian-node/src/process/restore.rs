@@ -12,6 +12,7 @@ use meridian_raft::GroupConfig;
 use crate::config::access::Access;
 use crate::config::node_config::NodeConfig;
 use crate::disk::durable;
+use crate::disk::lock::DataLock;
 use crate::disk::ownership::claim;
 use crate::process::state_machine::RegionState;
 use crate::secrets::key_files::create_private_dir;
@@ -36,6 +37,7 @@ impl Snapshot {
             )
         })?;
         self.check_configuration(config)?;
+        let _lock = DataLock::acquire(data_dir)?;
         refuse_data(data_dir)?;
         let files = (&*config.cluster_secret_file, &*config.root_key_file);
         let vault = self.open_key_files(&config.region, files)?;

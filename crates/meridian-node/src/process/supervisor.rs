@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::config::node_config::{NodeConfig, TlsFiles};
+use crate::disk::lock::DataLock;
 use crate::monitoring::event_observer::{EventObserver, observe};
 use crate::peers::listener::{bind, serve};
 use crate::peers::network::Network;
@@ -50,6 +51,8 @@ pub struct RunningNodes {
     servers: Mutex<JoinSet<()>>,
     /// The tasks that write the console's events and the history's faults.
     observers: Mutex<JoinSet<()>>,
+    /// Held until all nodes have stopped.
+    data_lock: Mutex<Option<Arc<DataLock>>>,
 }
 
 /// A node that is to be started.
@@ -109,6 +112,7 @@ impl RunningNodes {
     pub fn start_one(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<RunningNodes>> {
         Box::pin(async move {
             let clients = bind(&config.listen).await?;
+            let data_lock = lock_data(config.data_dir.clone()).await?;
             let root_key = (config.region.clone(), config.root_key_file.clone());
             let secrets = ClusterSecrets::read(&config.cluster_secret_file, [root_key])?;
             let tls = match &config.node_certificate_file {
@@ -142,7 +146,7 @@ impl RunningNodes {
                 listeners: Some(listeners),
                 memory: Memory::default(),
             };
-            RunningNodes::start(process, vec![node]).await
+            RunningNodes::start(process, vec![node], data_lock).await
         })
     }
 
@@ -151,7 +155,11 @@ impl RunningNodes {
     ///
     /// # Errors
     /// One of them does not start.
-    pub async fn start(process: Process, nodes: Vec<NewNode>) -> anyhow::Result<RunningNodes> {
+    pub async fn start(
+        process: Process,
+        nodes: Vec<NewNode>,
+        data_lock: Option<Arc<DataLock>>,
+    ) -> anyhow::Result<RunningNodes> {
         let running = RunningNodes {
             process,
             exclusive: Arc::default(),
@@ -160,6 +168,7 @@ impl RunningNodes {
             nodes: Mutex::default(),
             servers: Mutex::default(),
             observers: Mutex::default(),
+            data_lock: Mutex::new(data_lock),
         };
         running.add(nodes).await?;
         let filling = running.process.wrapping_keys.fill();
@@ -273,8 +282,18 @@ impl RunningNodes {
                 // The logs have everything, so an unfinished save only makes the next start slower.
                 let _ = tokio::time::timeout(STATE_FLUSH_TIMEOUT, store.flush()).await;
             }
+            *lock(&self.data_lock) = None;
         })
     }
+}
+
+/// Locks the data directory, if there is one.
+pub async fn lock_data(data_dir: Option<PathBuf>) -> anyhow::Result<Option<Arc<DataLock>>> {
+    let Some(data_dir) = data_dir else {
+        return Ok(None);
+    };
+    let locked = tokio::task::spawn_blocking(move || DataLock::acquire(&data_dir)).await??;
+    Ok(Some(Arc::new(locked)))
 }
 
 /// Runs the conversion of a data directory, and says where the old data is if there was any.
@@ -290,8 +309,8 @@ pub async fn upgrade(
     Ok(())
 }
 
-fn lock<T>(tasks: &Mutex<JoinSet<T>>) -> MutexGuard<'_, JoinSet<T>> {
-    tasks.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Why a node runs no longer.

@@ -20,7 +20,7 @@ use crate::disk::ownership::{claim_nodes, regions_in};
 use crate::peers::listener::bind;
 use crate::peers::network::Network;
 use crate::process::shared::{Process, ProcessSettings};
-use crate::process::supervisor::{NewNode, RunningNodes, STATES, upgrade};
+use crate::process::supervisor::{NewNode, RunningNodes, STATES, lock_data, upgrade};
 use crate::routing::new_region::StartRegion;
 use crate::secrets::cluster_secrets::ClusterSecrets;
 use crate::snapshot::Snapshot;
@@ -52,6 +52,10 @@ impl RunningCluster {
     }
 
     async fn start_all(mut options: UpOptions) -> anyhow::Result<RunningCluster> {
+        let data_lock = match options.data_lock.take() {
+            None => lock_data(options.data_dir.clone()).await?,
+            held => held,
+        };
         let (mut pending, mut has_data) = (None, false);
         if let Some(data_dir) = &options.data_dir {
             let directory = data_dir.clone();
@@ -127,7 +131,7 @@ impl RunningCluster {
             }
         }
         let seed = process.seeding.seed();
-        let nodes = Arc::new(RunningNodes::start(process, nodes).await?);
+        let nodes = Arc::new(RunningNodes::start(process, nodes, data_lock).await?);
         let lifecycle = Lifecycle::new(options.clone(), nodes.clone(), seed);
         let finishing = lifecycle.clone().finish_start(!has_data).await;
         let (mut starting, (started, has_started)) = (JoinSet::new(), watch::channel(false));

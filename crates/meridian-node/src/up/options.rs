@@ -20,6 +20,7 @@ use crate::config::node_config::{
     Fsync, NodeConfig, compaction_bytes_default, compaction_keep_entries_default,
 };
 use crate::config::xks::XksSettings;
+use crate::disk::lock::DataLock;
 use crate::disk::ownership::{refuse_left_out, regions_in};
 use crate::http::replays::Replays;
 use crate::secrets::cluster_secrets::secrets_dir;
@@ -37,6 +38,8 @@ const NO_REGION: &str = "a cluster needs at least one region";
 pub struct UpOptions {
     /// Where to keep everything; in memory when left out.
     pub data_dir: Option<PathBuf>,
+    /// The lock of `data_dir`, if the caller has taken it to write there first.
+    pub data_lock: Option<Arc<DataLock>>,
     /// The regions that there are from the start.
     pub regions: Vec<RegionName>,
     /// Whether another of AWS's regions begins when a client calls it or a fault names it.
@@ -85,6 +88,7 @@ impl UpOptions {
     pub fn in_memory(regions: Vec<RegionName>) -> UpOptions {
         UpOptions {
             data_dir: None,
+            data_lock: None,
             regions,
             founds_regions: false,
             nodes_per_region: 3,

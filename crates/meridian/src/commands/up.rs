@@ -20,7 +20,9 @@ use meridian_chaos::Profile;
 use meridian_emulators::localstack::{InitScripts, READY_LINE};
 use meridian_emulators::{Emulator, Settings};
 use meridian_kms::{AccountId, RegionName};
-use meridian_node::{AuditFiles, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings};
+use meridian_node::{
+    AuditFiles, DataLock, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings,
+};
 
 use crate::cli::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat, account_id, plain_url};
 use crate::commands::up::detach::Ready;
@@ -264,10 +266,15 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         None => None,
     };
     let data_dir = args.data_dir.filter(|_| !args.ephemeral);
+    let locked = data_dir.as_deref().map(DataLock::acquire).transpose();
+    let data_lock = locked
+        .map_err(|error| advise(error, listen, data_dir.as_deref()))?
+        .map(Arc::new);
     let tls = args.tls.prepare(data_dir.as_deref())?;
     let gallery = Arc::<Gallery>::default();
     let options = UpOptions {
         data_dir: data_dir.clone(),
+        data_lock: data_lock.clone(),
         regions,
         founds_regions: !args.only,
         nodes_per_region: args.nodes_per_region,

@@ -4,9 +4,12 @@ use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use meridian_node::OpenToAnybody;
+use meridian_node::{DataInUse, OpenToAnybody};
 
 use crate::failure::advice;
+
+const IF_DATA_IN_USE: &str = "stop it (`meridian down`, or Ctrl-C in its terminal), choose another \
+                              directory with --data-dir, or keep the data in memory with --ephemeral";
 
 /// Says what to do about a cluster that does not start.
 pub fn advise(error: anyhow::Error, listen: SocketAddr, data_dir: Option<&Path>) -> anyhow::Error {
@@ -17,16 +20,18 @@ pub fn advise(error: anyhow::Error, listen: SocketAddr, data_dir: Option<&Path>)
             "add --public to allow that, or use a --seed-file with `authorization: enforced`",
         );
     }
+    if error.is::<DataInUse>() {
+        return advice(error.to_string(), IF_DATA_IN_USE);
+    }
     let in_use = error.chain().find_map(|cause| {
         let io = cause.downcast_ref::<std::io::Error>();
         io.filter(|io| io.kind() == ErrorKind::AddrInUse)
     });
     match (in_use, data_dir) {
-        // The lock of a node's log is no socket: it has no error of the system.
-        (Some(io), Some(dir)) if io.raw_os_error().is_none() => advice(
-            format!("another process is using the data in {}", dir.display()),
-            "stop it, choose another directory with --data-dir, or keep the data in memory with --ephemeral",
-        ),
+        // An earlier release locks only its logs. That error has no code of the system.
+        (Some(io), Some(dir)) if io.raw_os_error().is_none() => {
+            advice(DataInUse(dir.to_owned()).to_string(), IF_DATA_IN_USE)
+        }
         (Some(_), _) => advice(
             format!("another program is using {listen}"),
             "stop the running cluster (`meridian down`, or Ctrl-C in its terminal), or choose \

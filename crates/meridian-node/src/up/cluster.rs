@@ -24,11 +24,11 @@ use crate::process::supervisor::{NewNode, RunningNodes, STATES, lock_data, upgra
 use crate::routing::new_region::StartRegion;
 use crate::secrets::cluster_secrets::ClusterSecrets;
 use crate::snapshot::Snapshot;
-use crate::up::initial_state;
 use crate::up::lifecycle::{Lifecycle, ResetHook};
 use crate::up::options::UpOptions;
 use crate::up::ports::{RegionPlace, bind_region};
 use crate::up::region_starter::RegionStarter;
+use crate::up::{initial_state, origin};
 
 /// A cluster that runs in this process.
 pub struct RunningCluster {
@@ -112,6 +112,10 @@ impl RunningCluster {
         };
         let process = Process::new(&configs, settings)?;
         if let Some(data_dir) = data_dir {
+            if !has_data {
+                let snapshot = options.from.as_ref().map(|it| it.states());
+                origin::create(&process, data_dir, snapshot).await?;
+            }
             if let Some(snapshot) = &options.from {
                 initial_state::commit(&process, data_dir, &snapshot.states()).await?;
             }
@@ -132,8 +136,8 @@ impl RunningCluster {
         }
         let seed = process.seeding.seed();
         let nodes = Arc::new(RunningNodes::start(process, nodes, data_lock).await?);
-        let lifecycle = Lifecycle::new(options.clone(), nodes.clone(), seed);
-        let finishing = lifecycle.clone().finish_start(!has_data).await;
+        let lifecycle = Lifecycle::new(options.clone(), nodes.clone(), seed, has_data);
+        let finishing = lifecycle.clone().finish_start().await;
         let (mut starting, (started, has_started)) = (JoinSet::new(), watch::channel(false));
         starting.spawn(async move {
             finishing.await;

@@ -5,7 +5,7 @@
 //! repeats the work.
 
 use std::fs::File;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use meridian_kms::Region;
@@ -25,7 +25,12 @@ const PENDING: &str = "reset-pending";
 /// # Errors
 /// The file cannot be written; nothing has changed then.
 pub async fn commit(process: &Process, data_dir: &Path, states: &States) -> anyhow::Result<()> {
-    let (snapshot, file) = (process.sealed_snapshot(states), data_dir.join(PENDING));
+    write(process, data_dir.join(PENDING), states).await
+}
+
+/// Writes states to a snapshot file without secrets.
+pub(super) async fn write(process: &Process, file: PathBuf, states: &States) -> anyhow::Result<()> {
+    let snapshot = process.sealed_snapshot(states);
     tokio::task::spawn_blocking(move || snapshot.write(&file)).await?
 }
 
@@ -34,8 +39,12 @@ pub async fn commit(process: &Process, data_dir: &Path, states: &States) -> anyh
 /// # Errors
 /// The file cannot be read.
 pub fn pending(data_dir: &Path) -> anyhow::Result<Option<Snapshot>> {
-    let file = data_dir.join(PENDING);
-    file.exists().then(|| Snapshot::read(&file)).transpose()
+    read(&data_dir.join(PENDING))
+}
+
+/// Reads a snapshot file, if it exists.
+pub(super) fn read(file: &Path) -> anyhow::Result<Option<Snapshot>> {
+    file.exists().then(|| Snapshot::read(file)).transpose()
 }
 
 /// Stores the states for all nodes, none of which runs; a region without a state becomes empty.

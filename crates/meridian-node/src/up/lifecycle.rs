@@ -20,9 +20,9 @@ use crate::process::node::Listeners;
 use crate::process::supervisor::{NewNode, RunningNodes, StoppedNode};
 use crate::routing::local_region::LocalRegion;
 use crate::snapshot::Snapshot;
-use crate::state::region_states::States;
 use crate::up::initial_state;
 use crate::up::options::UpOptions;
+use crate::up::origin::{self, Origin};
 
 /// How long the nodes may take to start and to elect leaders.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
@@ -45,20 +45,13 @@ pub struct Lifecycle {
     stopped: tokio::sync::Mutex<Vec<StoppedNode>>,
 }
 
-/// What a reset returns to.
-#[derive(Clone)]
-struct Origin {
-    states: States,
-    /// The seed, until its keys are part of the states.
-    seed: Option<Arc<Seed>>,
-}
-
 impl Lifecycle {
     /// For a cluster that was started with these options, and with a seed that has keys.
     pub fn new(
         options: UpOptions,
         nodes: Arc<RunningNodes>,
         seed: Option<Arc<Seed>>,
+        had_data: bool,
     ) -> Arc<Lifecycle> {
         let origin = Origin {
             states: options
@@ -67,6 +60,7 @@ impl Lifecycle {
                 .map(|it| it.states())
                 .unwrap_or_default(),
             seed: seed.filter(|_| options.data_dir.is_none() || options.allow_reset),
+            is_on_disk: had_data,
         };
         let lifecycle = Arc::new(Lifecycle {
             options,
@@ -88,8 +82,11 @@ impl Lifecycle {
     /// Call this before clients are served. The future waits for the seed and then sets the profile,
     /// which would slow seeding down. If the cluster had no data, the seeded states are kept for
     /// resets, and calls wait until then so that they do not become part of them.
-    pub async fn finish_start(self: Arc<Self>, had_no_data: bool) -> BoxFuture<'static, ()> {
-        let keeps_states = had_no_data && lock(&self.origin).seed.is_some();
+    pub async fn finish_start(self: Arc<Self>) -> BoxFuture<'static, ()> {
+        let keeps_states = {
+            let origin = lock(&self.origin);
+            !origin.is_on_disk && origin.seed.is_some()
+        };
         let mut exclusive = None;
         if keeps_states {
             exclusive = Some(self.nodes.exclusive.clone().lock_owned().await);
@@ -99,8 +96,11 @@ impl Lifecycle {
             let process = &self.nodes.process;
             // `RunningCluster::wait_until_seeded` reports a failure. The next reset seeds again.
             let is_seeded = process.seeding.done().await.is_ok();
-            if keeps_states && is_seeded {
-                let _ = self.keep_seeded_states().await;
+            if keeps_states
+                && is_seeded
+                && let Err(error) = self.keep_seeded_states().await
+            {
+                tracing::warn!("the next reset will create the seeded keys again: {error:#}");
             }
             self.set_profile();
             if exclusive.is_some() {
@@ -113,9 +113,21 @@ impl Lifecycle {
         lock(&self.hooks).push(hook);
     }
 
+    async fn origin(&self) -> anyhow::Result<Origin> {
+        let origin = lock(&self.origin).clone();
+        let Some(data_dir) = self.options.data_dir.clone().filter(|_| origin.is_on_disk) else {
+            return Ok(origin);
+        };
+        let regions = self.nodes.process.directory.names();
+        let origin =
+            tokio::task::spawn_blocking(move || origin.load(&data_dir, &regions)).await??;
+        *lock(&self.origin) = origin.clone();
+        Ok(origin)
+    }
+
     async fn return_to_origin(&self, stopped: &mut Vec<StoppedNode>) -> anyhow::Result<()> {
         let (process, data_dir) = (&self.nodes.process, self.options.data_dir.as_deref());
-        let Origin { states, seed } = lock(&self.origin).clone();
+        let Origin { states, seed, .. } = self.origin().await?;
         if let Some(data_dir) = data_dir {
             initial_state::commit(process, data_dir, &states).await?;
         }
@@ -207,7 +219,14 @@ impl Lifecycle {
         let _ = states.converged(CONVERGENCE_TIMEOUT).await;
         let states = states.consistent(START_TIMEOUT).await;
         let states = states.map_err(|why| anyhow!(why))?;
-        *lock(&self.origin) = Origin { states, seed: None };
+        if let Some(data_dir) = &self.options.data_dir {
+            origin::save_seeded(&self.nodes.process, data_dir, &states).await?;
+        }
+        *lock(&self.origin) = Origin {
+            states,
+            seed: None,
+            is_on_disk: false,
+        };
         Ok(())
     }
 

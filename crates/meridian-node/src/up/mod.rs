@@ -4,5 +4,6 @@ pub mod cluster;
 pub mod initial_state;
 pub mod lifecycle;
 pub mod options;
+mod origin;
 pub mod ports;
 pub mod region_starter;

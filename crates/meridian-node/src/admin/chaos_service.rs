@@ -23,6 +23,7 @@ use crate::peers::leaders::Leaders;
 use crate::routing::all_regions::AllRegions;
 use crate::routing::generation::CurrentGeneration;
 use crate::routing::new_region::NewRegion;
+use crate::serving::reset::INTERRUPTED;
 use crate::topology::addresses::RegionAddresses;
 
 /// How long to wait until a node has accepted the new faults.
@@ -313,9 +314,21 @@ impl ChaosService {
         ms: i64,
     ) -> Result<Vec<v1::RegionTime>, Status> {
         let leaders = self.leaders();
-        let moved = futures::future::join_all(names.iter().map(|name| leaders.advance(name, ms)));
+        let moved = loop {
+            let moving = names.iter().map(|name| leaders.advance(name, ms));
+            match self
+                .regions
+                .between_resets(futures::future::join_all(moving))
+                .await
+            {
+                Some(moved) => break moved,
+                // Reading the clock can be repeated.
+                None if ms == 0 => {}
+                None => return Err(Status::unavailable(INTERRUPTED)),
+            }
+        };
         let mut times = Vec::new();
-        for (name, moved) in names.iter().zip(moved.await) {
+        for (name, moved) in names.iter().zip(moved) {
             let now = moved.map_err(|status| {
                 Status::new(
                     status.code(),
@@ -410,7 +423,6 @@ impl Chaos for ChaosService {
         request: Request<v1::AdvanceClockRequest>,
     ) -> Result<Response<v1::AdvanceClockResponse>, Status> {
         self.check_allowed()?;
-        self.regions.ready().await;
         let v1::AdvanceClockRequest { seconds, region } = request.into_inner();
         let mut names = self.directory.names();
         if let Some(region) = region {

@@ -14,6 +14,8 @@ use crate::config::node_config::NodeConfig;
 use crate::peers::listener::{bind, serve};
 use crate::peers::remote_kms::RemoteKms;
 use crate::process::shared::Process;
+use crate::routing::all_regions::AllRegions;
+use crate::routing::waiting_node::node_or_successor;
 use crate::serving::kms::NodeKms;
 
 /// What a starting node gets its clients from.
@@ -52,7 +54,7 @@ impl Clients {
         };
         let mut ports = ClientPorts {
             address: listener.local_addr()?,
-            node: Arc::new(OneNode(RwLock::new(kms))),
+            node: Arc::new(OneNode(RwLock::new(kms), process.regions.clone())),
             servers: JoinSet::new(),
             closing: watch::Sender::new(false),
         };
@@ -92,7 +94,7 @@ impl ClientPorts {
 }
 
 /// Every request to a node's own port goes to that node.
-struct OneNode(RwLock<NodeKms>);
+struct OneNode(RwLock<NodeKms>, Arc<AllRegions>);
 
 impl OneNode {
     fn kms(&self) -> NodeKms {
@@ -105,7 +107,8 @@ impl Cluster for OneNode {
     fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)> {
         let kms = self.kms();
         let own = kms.node().region.clone();
-        (name == own.as_str()).then(|| (own, Arc::new(kms) as _))
+        let local = self.1.local(&own);
+        (name == own.as_str()).then(|| (own, node_or_successor(local, kms)))
     }
 
     fn regions(&self) -> Vec<String> {
@@ -116,9 +119,10 @@ impl Cluster for OneNode {
         let kms = self.kms();
         let directory = kms.node().directory.clone();
         let region = directory.home().clone();
-        Some(match region == kms.node().region {
-            true => Arc::new(kms),
-            false => Arc::new(RemoteKms { region, directory }),
+        Some(match self.1.local(&region) {
+            local if region == kms.node().region => node_or_successor(local, kms),
+            Some(home) => home,
+            None => Arc::new(RemoteKms { region, directory }),
         })
     }
 

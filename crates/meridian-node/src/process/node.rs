@@ -124,6 +124,7 @@ impl RunningNode {
             xks_proxies,
             blocking_pool: process.blocking_pool.clone(),
             attestation_root,
+            reset: generation.reset.clone(),
             leader_check: Default::default(),
             wrapping_keys: process.wrapping_keys.clone(),
             recorder: generation.recorder.clone(),

@@ -79,6 +79,15 @@ impl AllRegions {
         }
     }
 
+    /// Runs `work` once the cluster is ready. `None` if a reset interrupts it.
+    pub async fn between_resets<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let Some(home) = self.local(self.directory.home()) else {
+            return Some(work.await);
+        };
+        let reset = home.when_ready(|| self.generation.get().reset).await;
+        reset.unless_reset(work).await
+    }
+
     /// What starts regions on first use, if anything does.
     pub fn starter(&self) -> &RegionStarterSlot {
         &self.starter

@@ -9,6 +9,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use crate::peers::directory::Directory;
 use crate::peers::network::Network;
 use crate::recorder::Recorder;
+use crate::serving::reset::ResetSignal;
 use crate::state::region_states::RegionStates;
 
 #[derive(Clone)]
@@ -17,6 +18,7 @@ pub struct Generation {
     pub directory: Arc<Directory>,
     pub recorder: Option<Arc<Recorder>>,
     pub states: Arc<RegionStates>,
+    pub reset: ResetSignal,
 }
 
 /// The generation that runs now. Clones follow it.
@@ -55,6 +57,7 @@ impl Generation {
             directory: Arc::new(directory.pinned()),
             recorder: recorder.map(Arc::new),
             states: Arc::default(),
+            reset: ResetSignal::default(),
         }
     }
 }

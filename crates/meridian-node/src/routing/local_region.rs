@@ -83,13 +83,35 @@ impl LocalRegion {
         leading.map(|(_, kms)| kms).or_else(first)
     }
 
+    /// One node, if it runs.
+    pub fn node(&self, id: NodeId) -> Option<NodeKms> {
+        lock(self.nodes.get(&id)?).clone()
+    }
+
+    /// Runs `choose` unless calls have to wait. No reset begins meanwhile.
+    pub fn if_ready<T>(&self, choose: impl FnOnce() -> T) -> Option<T> {
+        let is_ready = self.is_ready.borrow();
+        is_ready.then(choose)
+    }
+
+    /// The same, but waits.
+    pub async fn when_ready<T>(&self, choose: impl Fn() -> T) -> T {
+        loop {
+            if let Some(chosen) = self.if_ready(&choose) {
+                return chosen;
+            }
+            self.ready().await;
+        }
+    }
+
     fn begin(
         &self,
+        picked: Option<NodeKms>,
         caller: Caller,
         request: Request,
         injection: Injection,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        match self.pick() {
+        match picked {
             None => {
                 if let Some(recorder) = self.generation.get().recorder {
                     recorder.nobody_answers(&self.name, &caller, &request);
@@ -113,27 +135,27 @@ impl LocalRegion {
         request: Request,
         injection: Injection,
     ) -> BoxFuture<'_, Result<Response, CallError>> {
-        if !*self.is_ready.borrow() {
+        let Some(picked) = self.if_ready(|| self.pick()) else {
             return Box::pin(async move {
                 self.ready().await;
                 self.call_with(caller, request, injection).await
             });
-        }
+        };
         if let Request::ReplicateKey(replicate) = &request
             && let Some(to) = &replicate.replica_region
             && let Some(region) = NewRegion::of(to, &self.starter)
         {
             return Box::pin(async move {
-                if let Some(kms) = self.pick()
+                if let Some(kms) = &picked
                     && kms.lacks_region(&caller, &request).await
                 {
                     // If it does not start, the call is refused as one to an unknown region.
                     let _ = region.start().await;
                 }
-                self.begin(caller, request, injection).await
+                self.begin(picked, caller, request, injection).await
             });
         }
-        self.begin(caller, request, injection)
+        self.begin(picked, caller, request, injection)
     }
 }
 
@@ -148,8 +170,7 @@ impl Kms for LocalRegion {
         request: QueryRequest,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(async move {
-            self.ready().await;
-            match self.pick() {
+            match self.when_ready(|| self.pick()).await {
                 Some(kms) => kms.query(caller, request).await,
                 None => Err(IamError::unavailable("the region is down")),
             }
@@ -175,8 +196,8 @@ impl Kms for LocalRegion {
         request: WatchKeySetRequest,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
         Box::pin(async move {
-            self.ready().await;
-            let kms = self.pick().ok_or(CallError::NoLeader)?;
+            let picked = self.when_ready(|| self.pick()).await;
+            let kms = picked.ok_or(CallError::NoLeader)?;
             kms.watch_key_set(caller, request).await
         })
     }

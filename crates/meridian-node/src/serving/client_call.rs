@@ -1,7 +1,9 @@
 //! Implements for a real node what `meridian-serving` needs to serve a call.
 
+use std::pin::pin;
 use std::sync::Arc;
 
+use meridian_api::CallError;
 use meridian_chaos::Staleness;
 use meridian_crypto::{ImportToken, OsEntropy, WrappingKey, WrappingKeySpec};
 use meridian_emulators::localstack::custom_key;
@@ -10,15 +12,18 @@ use meridian_kms::identity::Known;
 use meridian_kms::{
     Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KmsError, Plan,
     PlanAnswers, PlanEffects, PreflightAnswer, PreflightQuestion, ProxyExchange, ProxyQuestion,
-    ROTATION_TAKES_MS, Region, RegionName, Request, Wrapping,
+    ROTATION_TAKES_MS, Region, RegionName, Request, Response, Wrapping,
 };
 use meridian_kms::{lacks_wrapping_key, wrapping_key_needed};
-use meridian_serving::{Attempt, KmsNode, Member, NotCommitted, Peers, spread_grants, view_of};
+use meridian_serving::{
+    Attempt, KmsNode, Member, NotCommitted, Peers, Settled, serve, settle, spread_grants, view_of,
+};
 use tokio::sync::OnceCell;
 
 use crate::serving::blocking_pool::Aborted;
 use crate::serving::forward;
 use crate::serving::pinned_views::PinnedViews;
+use crate::serving::reset::interrupted;
 use crate::serving::services::Services;
 use crate::state::raft_node::LeaderLookup;
 
@@ -32,6 +37,8 @@ pub struct ClientCall<'a> {
     staleness: Staleness,
     /// The state that stale reads see, if it is not chosen by its age.
     older_state: Option<Arc<Region>>,
+    /// Replaces the node's state once a reset has interrupted the call.
+    last_state: Option<Arc<Region>>,
     /// Set by an operator, whom policies do not stop and for whom rotations take no time.
     operator: Option<MakeChosen<'a>>,
     /// Taken once for a call.
@@ -55,6 +62,7 @@ impl<'a> ClientCall<'a> {
             request,
             staleness,
             older_state: None,
+            last_state: None,
             operator: None,
             wrapping_key: OnceCell::new(),
             regions: match request {
@@ -73,6 +81,22 @@ impl<'a> ClientCall<'a> {
     pub fn with_older_state(mut self, older: Arc<Region>) -> ClientCall<'a> {
         self.older_state = Some(older);
         self
+    }
+
+    /// Serves the call at the node that has received it.
+    pub async fn serve(mut self) -> Result<Response, CallError> {
+        // Pinned here, so that the large future is not copied into the next one.
+        if let Some(answer) = self.services.reset.unless_reset(pin!(serve(&self))).await {
+            return answer;
+        }
+        self.last_state = self.services.state_before_reset();
+        if self.last_state.is_none() || self.request.operation().is_write() {
+            return Err(interrupted());
+        }
+        match settle(&self, &self.staleness, &mut PlanAnswers::default()).await? {
+            Settled::Reply(response) => Ok(response),
+            Settled::Commit(_) => Err(interrupted()),
+        }
     }
 
     /// Plans once, here and now, and notes which keys were used if that is already the answer.
@@ -237,12 +261,13 @@ impl KmsNode for ClientCall<'_> {
         let services = self.services;
         let ended = |Aborted| KmsError::bare(ErrorCode::KMSInternalException);
         let current = &services.node.view;
-        let (region, grants) = match &self.older_state {
-            None => (
+        let (region, grants) = match (&self.last_state, &self.older_state) {
+            (Some(last), _) => (last.clone(), None),
+            (None, None) => (
                 view_of(current, staleness),
                 spread_grants(current, staleness),
             ),
-            Some(older) => {
+            (None, Some(older)) => {
                 let views = PinnedViews { current, older };
                 (view_of(&views, staleness), spread_grants(&views, staleness))
             }

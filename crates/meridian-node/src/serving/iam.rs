@@ -6,6 +6,7 @@ use meridian_kms::{Caller, Change, CommitResult, RegionName};
 use meridian_serving::{IamNode, IamResult, Member, NotCommitted, Peers, Views as _, serve_iam};
 
 use crate::serving::forward;
+use crate::serving::reset::INTERRUPTED;
 use crate::serving::services::Services;
 use crate::state::raft_node::LeaderLookup;
 
@@ -21,7 +22,15 @@ pub async fn serve(services: &Services, caller: &Caller, request: &QueryRequest)
         request,
         lookup: LeaderLookup::new(&services.node),
     };
-    serve_iam(&call).await
+    if let Some(result) = services.reset.unless_reset(serve_iam(&call)).await {
+        return result;
+    }
+    // The call now plans with the state before the reset.
+    match (services.state_before_reset(), call.plan().await) {
+        (Some(_), Ok(QueryPlan::Reply(response))) => Ok(response),
+        (Some(_), Err(error)) => Err(error),
+        (None, _) | (_, Ok(QueryPlan::Commit(..))) => Err(IamError::unavailable(INTERRUPTED)),
+    }
 }
 
 struct IamCall<'a> {
@@ -42,7 +51,10 @@ impl IamNode for IamCall<'_> {
 
     async fn plan(&self) -> Result<QueryPlan, IamError> {
         let (node, authorization) = (&self.services.node, &self.services.authorization);
-        let region = node.view.newest();
+        let region = self
+            .services
+            .state_before_reset()
+            .unwrap_or_else(|| node.view.newest());
         let mut others: Vec<RegionName> = node.directory.names();
         others.retain(|name| *name != node.region);
         let heard = node.heard(&region);

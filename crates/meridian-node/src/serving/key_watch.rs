@@ -9,7 +9,7 @@ use meridian_api::{CallError, KeySetStates};
 use meridian_chaos::Staleness;
 use meridian_kms::{Caller, ErrorCode, KeyRef, Region, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::{DescribeKeyRequest, KeySetState, WatchKeySetRequest};
-use meridian_serving::{pass_on, refusal_by_fault, serve};
+use meridian_serving::{pass_on, refusal_by_fault};
 use tokio::sync::watch;
 
 use crate::serving::client_call::ClientCall;
@@ -63,7 +63,8 @@ impl Target {
         let Some(effects) = services.call_effects(WATCH_KEY_SET, caller, &self.describe) else {
             return Ok(());
         };
-        tokio::time::sleep(Duration::from_millis(effects.delay_ms)).await;
+        let delay = tokio::time::sleep(Duration::from_millis(effects.delay_ms));
+        services.reset.unless_reset(delay).await;
         refusal_by_fault(&effects).map_or_else(|| pass_on(&effects, Ok(())), Err)
     }
 
@@ -78,7 +79,7 @@ impl Target {
             &self.describe,
             Staleness::default(),
         );
-        let arn = match serve(&call).await {
+        let arn = match call.serve().await {
             Ok(Response::DescribeKey(response)) => response.key_metadata.and_then(|it| it.arn),
             Ok(_) => None,
             Err(CallError::Kms(error))
@@ -142,6 +143,7 @@ impl KeyWatch {
     async fn changed(&mut self) -> Result<(), CallError> {
         let problem = tokio::select! {
             biased;
+            () = self.target.services.reset.received() => "has stopped",
             () = &mut self.leader_lost => "cannot confirm with a majority that its state is current",
             changed = self.regions.changed() => match changed {
                 Ok(()) => return Ok(()),

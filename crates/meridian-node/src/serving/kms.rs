@@ -16,7 +16,7 @@ use meridian_kms::{
 };
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::{
-    Attempt, Views as _, may_answer_at_once, pass_on, refusal_by_fault, serve, serve_at_leader,
+    Attempt, Views as _, may_answer_at_once, pass_on, refusal_by_fault, serve_at_leader,
 };
 
 use crate::faults::injection::Injection;
@@ -49,7 +49,13 @@ impl NodeKms {
     /// Whether a ReplicateKey would be refused only because its region has not started. This has no
     /// effect, and no history records it.
     pub async fn lacks_region(&self, caller: &Caller, request: &Request) -> bool {
-        if !self.node().barrier().await {
+        if self
+            .services
+            .reset
+            .unless_reset(self.node().barrier())
+            .await
+            != Some(true)
+        {
             return false;
         }
         let call = ClientCall::new(&self.services, caller, request, Staleness::default());
@@ -151,7 +157,8 @@ impl NodeKms {
         let kms = self.clone();
         async move {
             kms.services.node.resumed().await;
-            tokio::time::sleep(Duration::from_millis(effects.delay_ms)).await;
+            let delay = tokio::time::sleep(Duration::from_millis(effects.delay_ms));
+            kms.services.reset.unless_reset(delay).await;
             if let Some(refusal) = refusal_by_fault(&effects) {
                 return Err(refusal);
             }
@@ -159,7 +166,7 @@ impl NodeKms {
                 Some((part, older)) if !request.operation().is_write() => {
                     let call =
                         ClientCall::new(&kms.services, &caller, &request, staleness_of(part));
-                    serve(&call.with_older_state(older)).await
+                    call.with_older_state(older).serve().await
                 }
                 _ => kms.serve(caller, request).await,
             };
@@ -193,13 +200,8 @@ impl NodeKms {
         }
         let kms = self.clone();
         async move {
-            let answer = serve(&ClientCall::new(
-                &kms.services,
-                &caller,
-                &request,
-                staleness,
-            ))
-            .await;
+            let call = ClientCall::new(&kms.services, &caller, &request, staleness);
+            let answer = call.serve().await;
             answer.map(|mut response| {
                 // `apply` writes this response, and does not know the principals of the seed.
                 if let Response::ReplicateKey(replica) = &mut response

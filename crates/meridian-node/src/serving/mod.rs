@@ -12,6 +12,7 @@ mod leader_check;
 pub mod operator;
 mod other_regions;
 mod pinned_views;
+pub mod reset;
 pub mod services;
 pub mod wrapping_keys;
 pub mod xks_proxies;

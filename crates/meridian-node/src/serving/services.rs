@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use meridian_api::{CallError, machine_now_ms};
 use meridian_chaos::{CallEffects, IncomingCall, call_key_names};
 use meridian_crypto::{AttestationRoot, Vault};
-use meridian_kms::{Caller, Change, CommitResult, Request};
+use meridian_kms::{Caller, Change, CommitResult, Region, Request};
 use meridian_serving::NotCommitted;
 
 use crate::background::key_uses::KeyUses;
@@ -16,6 +16,7 @@ use crate::recorder::Recorder;
 use crate::serving::authorization::Authorization;
 use crate::serving::blocking_pool::BlockingPool;
 use crate::serving::leader_check::LeaderCheck;
+use crate::serving::reset::ResetSignal;
 use crate::serving::wrapping_keys::WrappingKeys;
 use crate::serving::xks_proxies::XksProxies;
 use crate::state::raft_node::RaftNode;
@@ -35,6 +36,7 @@ pub struct Services {
     pub attestation_root: Option<AttestationRoot>,
     pub wrapping_keys: Arc<WrappingKeys>,
     pub leader_check: LeaderCheck,
+    pub reset: ResetSignal,
     pub recorder: Option<Arc<Recorder>>,
     /// Counts the writes that returned before every other region had them.
     pub answered_early: Arc<AtomicU64>,
@@ -48,6 +50,12 @@ impl Services {
             definite: true,
             message: problem.message,
         })
+    }
+
+    /// The region as a reset found it.
+    pub(super) fn state_before_reset(&self) -> Option<Arc<Region>> {
+        let state = self.reset.last_state(&self.node.region)?;
+        Some(self.node.view.at_this_time(state))
     }
 
     /// What faults do to a call. `None` if there are none.

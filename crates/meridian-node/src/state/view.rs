@@ -81,7 +81,8 @@ impl View {
         self.published.clone()
     }
 
-    fn at_this_time(&self, region: Arc<Region>) -> Arc<Region> {
+    /// A state with everything done that is due by this node's clock.
+    pub fn at_this_time(&self, region: Arc<Region>) -> Arc<Region> {
         let now = self.clock.now(&region);
         if !region.is_due(now) {
             return region;

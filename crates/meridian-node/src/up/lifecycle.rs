@@ -2,7 +2,7 @@
 //!
 //! A reset stops all nodes and starts new ones, as the next [generation](crate::routing::generation), from
 //! the states that the regions had right after seeding. Ports stay open, and calls that arrive
-//! meanwhile wait.
+//! meanwhile wait. Those under way [end at once](crate::serving::reset).
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -177,6 +177,10 @@ impl Lifecycle {
                 recorder.healed();
             }
         }
+        let ending = process.generation.get();
+        // Without states, the interrupted reads fail like the writes.
+        let last_states = ending.states.consistent(Duration::ZERO).await;
+        ending.reset.send(last_states.unwrap_or_default());
         // In this order: a crashed node must not restart, and a slow disk must not delay the stop.
         let stopping = self.nodes.stop_nodes();
         faults.change(Faults::clear);

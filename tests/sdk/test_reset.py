@@ -244,6 +244,43 @@ def test_a_data_directory_is_reset_only_if_that_is_allowed(tmp_path):
         assert key_ids(cluster, US) == {GENERATED, key}
 
 
+@pytest.mark.parametrize("first_flags", [(), ("--allow-reset",)])
+def test_a_reset_returns_to_the_snapshot_after_a_restart(tmp_path, first_flags):
+    data = tmp_path / "data"
+    with started(Cluster(tmp_path, (US,), 1)) as cluster:
+        key = create_key(cluster.kms(US))["KeyId"]
+        cluster.command("snapshot", "save", "saved")
+    with started(Cluster(tmp_path, (US,), 1, data=data, flags=("--from=saved", *first_flags))):
+        (tmp_path / "saved").unlink()
+    with started(Cluster(tmp_path, (US,), 1, data=data, flags=("--allow-reset",))) as cluster:
+        later = create_key(cluster.kms(US))["KeyId"]
+        copy = data / "reset-snapshot"
+        content = copy.read_bytes()
+        copy.write_bytes(content[:-1])
+        status, body = cluster.http("POST", "/reset")
+        assert status != 200 and copy.name in json.loads(body)["error"]
+        assert key_ids(cluster, US) == {key, later}
+        copy.write_bytes(content)
+        reset(cluster)
+        assert key_ids(cluster, US) == {key}
+
+
+def test_a_reset_after_a_restart_keeps_generated_material_and_follows_the_seed_file(tmp_path):
+    other = GENERATED_KEY | {"id": IMPORTED}
+    seed = write_seed(tmp_path, keys=[GENERATED_KEY, other])
+    cluster = Cluster(tmp_path, (US,), 1, data=tmp_path / "d", seed=seed, flags=("--allow-reset",))
+    with started(cluster):
+        ciphertext = encrypt(cluster.kms(US), GENERATED)
+        cluster.kill()
+    with started(cluster):
+        reset(cluster)
+        assert cluster.kms(US).decrypt(CiphertextBlob=ciphertext)["Plaintext"] == b"a secret"
+    write_seed(tmp_path, keys=[other])
+    with started(cluster):
+        reset(cluster)
+        assert key_ids(cluster, US) == {IMPORTED}
+
+
 @pytest.mark.slow
 def test_a_start_finishes_a_reset_that_was_killed(tmp_path):
     data = tmp_path / "data"

@@ -9,7 +9,7 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from calls import eventually, key_state
+from calls import create_key, eventually, key_state
 from cluster import ACCOUNT, EU, US, Cluster, started
 from test_reset import (
     GENERATED,
@@ -88,6 +88,19 @@ def test_a_held_read_gets_the_old_state_and_a_held_write_fails(cluster):
         reset(cluster)
         assert (set(reads), set(writes)) == ({"Disabled"}, {INTERRUPTED})
     assert len(clients[0].list_keys()["Keys"]) == 1
+
+
+def test_a_wait_for_convergence_continues_in_the_new_state(cluster):
+    kms = cluster.kms(US)
+    add_fault(cluster, link={"from": US, "to": EU}, cut={})
+    kms.replicate_key(KeyId=create_key(kms, MultiRegion=True)["KeyId"], ReplicaRegion=EU)
+    with ThreadPoolExecutor() as pool:
+        convergence = pool.submit(ask, cluster, "GET", "/convergence")
+        verdict = pool.submit(assert_no_violation, cluster)
+        assert not ask(cluster, "GET", "/convergence?timeout_ms=200")["converged"]
+        reset(cluster)
+        assert convergence.result() == {"converged": True}
+        verdict.result()
 
 
 @pytest.mark.parametrize("resets", [10, pytest.param(100, marks=pytest.mark.slow)])

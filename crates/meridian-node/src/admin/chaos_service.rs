@@ -272,6 +272,12 @@ impl ChaosService {
     /// # Errors
     /// Nobody records, or the history cannot be read.
     pub async fn verdict(&self, wait_ms: Option<u64>) -> Result<v1::Verdict, Status> {
+        self.regions
+            .retry_after_resets(|| self.judge_history(wait_ms))
+            .await
+    }
+
+    async fn judge_history(&self, wait_ms: Option<u64>) -> Result<v1::Verdict, Status> {
         let recorder = self.generation.get().recorder;
         let recorder = recorder.filter(|it| !it.is_part()).ok_or_else(|| {
             Status::failed_precondition(
@@ -314,19 +320,12 @@ impl ChaosService {
         ms: i64,
     ) -> Result<Vec<v1::RegionTime>, Status> {
         let leaders = self.leaders();
-        let moved = loop {
-            let moving = names.iter().map(|name| leaders.advance(name, ms));
-            match self
-                .regions
-                .between_resets(futures::future::join_all(moving))
-                .await
-            {
-                Some(moved) => break moved,
-                // Reading the clock can be repeated.
-                None if ms == 0 => {}
-                None => return Err(Status::unavailable(INTERRUPTED)),
-            }
+        let advance = || futures::future::join_all(names.iter().map(|it| leaders.advance(it, ms)));
+        let moved = match ms {
+            0 => Some(self.regions.retry_after_resets(advance).await),
+            _ => self.regions.between_resets(advance()).await,
         };
+        let moved = moved.ok_or_else(|| Status::unavailable(INTERRUPTED))?;
         let mut times = Vec::new();
         for (name, moved) in names.iter().zip(moved) {
             let now = moved.map_err(|status| {

@@ -88,6 +88,15 @@ impl AllRegions {
         reset.unless_reset(work).await
     }
 
+    /// The same, but starts `work` again after each reset that interrupts it.
+    pub async fn retry_after_resets<F: Future>(&self, work: impl Fn() -> F) -> F::Output {
+        loop {
+            if let Some(result) = self.between_resets(work()).await {
+                return result;
+            }
+        }
+    }
+
     /// What starts regions on first use, if anything does.
     pub fn starter(&self) -> &RegionStarterSlot {
         &self.starter

@@ -288,8 +288,8 @@ impl ClusterControl for Lifecycle {
     fn converged(&self, timeout: Duration) -> BoxFuture<'_, Result<(), String>> {
         Box::pin(async move {
             let process = &self.nodes.process;
-            process.regions.ready().await;
-            process.generation.get().states.converged(timeout).await
+            let converged = || async { process.generation.states().converged(timeout).await };
+            process.regions.retry_after_resets(converged).await
         })
     }
 }

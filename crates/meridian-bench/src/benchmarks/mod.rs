@@ -20,6 +20,7 @@ mod reset;
 mod seed;
 mod simulate;
 mod start;
+mod steady_memory;
 mod test_run;
 
 use clap::ValueEnum;
@@ -51,6 +52,8 @@ pub enum Benchmark {
     ImportedRotation,
     /// Resident memory for each key and node
     Memory,
+    /// Resident memory late in a long run against earlier in it
+    SteadyMemory,
     /// Disk space of a region whose keys have changed many times
     Disk,
     /// Time from starting a cluster to its first leaders
@@ -102,6 +105,7 @@ impl Benchmark {
             }
             Benchmark::ImportedRotation => "An imported rotation with RSA_4096 wrapping keys",
             Benchmark::Memory => "Resident memory: a cluster with keys against one without",
+            Benchmark::SteadyMemory => "Resident memory of `meridian up` under steady traffic",
             Benchmark::Disk => "Disk space of three nodes in one process",
             Benchmark::Start => "Start of a cluster",
             Benchmark::Idle => "`meridian up` without requests",
@@ -134,6 +138,7 @@ impl Benchmark {
             Benchmark::PendingRotation => pending_rotation::run(effort, report).await,
             Benchmark::ImportedRotation => imported_rotation::run(effort, report).await,
             Benchmark::Memory => memory::run(effort, report).await,
+            Benchmark::SteadyMemory => steady_memory::run(effort, report).await,
             Benchmark::Disk => disk::run(report).await,
             Benchmark::Start => start::run(effort, report).await,
             Benchmark::Idle => idle::run(effort, report).await,

@@ -72,13 +72,17 @@ impl UpCommand {
         let healthy = async {
             let line = output.next_line().await?.unwrap_or_default();
             let address = line.split(' ').find_map(|it| it.strip_prefix("http://"));
-            wait_until_healthy(address.context("`meridian up` has printed no address")?).await
+            let address = address.context("`meridian up` has printed no address")?;
+            wait_until_healthy(address)
+                .await
+                .map(|()| address.to_owned())
         };
         let healthy = tokio::time::timeout(TIMEOUT, healthy).await;
-        healthy.context("`meridian up` does not become healthy")??;
+        let address = healthy.context("`meridian up` does not become healthy")??;
         Ok(RunningUp {
             start_time: began.elapsed(),
             pid: child.id().context("`meridian up` has ended")?,
+            address,
             child,
             _output: output,
         })
@@ -90,6 +94,8 @@ pub struct RunningUp {
     /// From the start of the process until `GET /health` was answered with 200.
     pub start_time: Duration,
     pub pid: u32,
+    /// The cluster endpoint: `host:port`.
+    pub address: String,
     child: Child,
     /// Open, so that the program can print the rest.
     _output: Lines<BufReader<ChildStdout>>,

@@ -70,6 +70,9 @@ class NodeProcesses(Cluster):
     def peer_port(self, region: str, id: int) -> int:
         return self._ports[region, id][1]
 
+    def node_address(self, region: str, id: int) -> str:
+        return f"127.0.0.1:{self._ports[region, id][0]}"
+
     def data_dir(self, region: str, id: int) -> Path:
         return self._directory / f"{region}-{id}"
 

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
-use futures::stream::{BoxStream, FuturesUnordered};
+use futures::stream::BoxStream;
 use meridian_api::machine_now_ms;
 use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile, with_alias_prefix};
 use meridian_kms::{RegionName, Timestamp, shortened};
 use meridian_proto::v1::chaos_server::Chaos;
-use meridian_proto::{Encoded, node, v1};
+use meridian_proto::{Encoded, v1};
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
@@ -19,15 +19,13 @@ use crate::admin::verdict::judge;
 use crate::faults::active_faults::ActiveFaults;
 use crate::members::survey::wait_for_leader;
 use crate::peers::directory::Directory;
+use crate::peers::fault_sync::FaultSync;
 use crate::peers::leaders::Leaders;
 use crate::routing::all_regions::AllRegions;
 use crate::routing::generation::CurrentGeneration;
 use crate::routing::new_region::NewRegion;
 use crate::serving::reset::INTERRUPTED;
 use crate::topology::addresses::RegionAddresses;
-
-/// How long to wait until a node has accepted the new faults.
-const TELL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long to wait until a crashed node has stopped.
 const CRASH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -73,26 +71,14 @@ impl ChaosService {
         ))
     }
 
-    /// Copies the active faults from the first other process that responds. A process that has just
-    /// started knows none.
-    pub async fn fetch_from_peers(&self) {
-        let directory = &self.directory;
-        let all = directory.all();
-        let mut asked = FuturesUnordered::new();
+    pub fn sync(&self) -> FaultSync {
+        let all = self.directory.all();
         let nodes = all.iter().flat_map(RegionAddresses::each);
-        for (_, node) in nodes.filter(|(region, it)| !self.regions.has(region, it.id)) {
-            asked.push(async move {
-                let mut client = directory.client(&node.peer_address).ok()?;
-                let asked = client.get_faults(node::v1::GetFaultsRequest {});
-                let answer = tokio::time::timeout(TELL_TIMEOUT, asked).await.ok()?.ok()?;
-                Faults::from_proto(answer.into_inner().faults, machine_now_ms()).ok()
-            });
-        }
-        while let Some(answer) = asked.next().await {
-            if let Some(known) = answer {
-                self.faults.replace(known);
-                return;
-            }
+        let others = nodes.filter(|(region, it)| !self.regions.has(region, it.id));
+        FaultSync {
+            directory: self.directory.clone(),
+            faults: self.faults.clone(),
+            peers: others.map(|(_, it)| it.peer_address.clone()).collect(),
         }
     }
 
@@ -100,31 +86,8 @@ impl ChaosService {
     async fn change<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> Result<T, Status> {
         self.check_allowed()?;
         self.regions.ready().await;
-        let (changed, faults) = self.faults.change(change);
-        let mut message = None;
-        let all = self.directory.all();
-        let mut told = FuturesUnordered::new();
-        let nodes = all.iter().flat_map(RegionAddresses::each);
-        for (region, place) in nodes.filter(|(region, it)| !self.regions.has(region, it.id)) {
-            let encode = || node::v1::SetFaultsRequest {
-                faults: faults.to_proto(machine_now_ms()),
-            };
-            let message = message.get_or_insert_with(encode).clone();
-            told.push(async move {
-                let mut client = self.directory.client(&place.peer_address)?;
-                match tokio::time::timeout(TELL_TIMEOUT, client.set_faults(message)).await {
-                    Ok(answer) => answer.map(|_| ()),
-                    Err(_) => Err(Status::deadline_exceeded("timed out")),
-                }
-                .map_err(|error| {
-                    // A node that is down learns of them when it starts.
-                    tracing::info!(%region, node = place.id, %error, "the node did not receive the new faults");
-                    error
-                })
-            });
-        }
-        while told.next().await.is_some() {}
-        drop(told);
+        let changed = self.faults.change(change);
+        self.sync().send().await;
         Ok(changed)
     }
 

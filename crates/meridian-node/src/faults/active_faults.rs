@@ -1,6 +1,7 @@
 //! The active faults of a process, and waiting until they end.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use meridian_chaos::{
     Staleness,
 };
 use meridian_compat::fault::old_label;
+use meridian_proto::v1;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
@@ -18,6 +20,8 @@ use tokio::sync::watch;
 #[derive(Clone)]
 pub struct ActiveFaults {
     faults: watch::Sender<Faults>,
+    /// Orders the sets of different processes. Accessed only under the lock of `faults`.
+    version: Arc<AtomicI64>,
     tally: Arc<Mutex<EffectCounts>>,
 }
 
@@ -82,6 +86,7 @@ impl Default for ActiveFaults {
     fn default() -> Self {
         ActiveFaults {
             faults: watch::Sender::new(Faults::default()),
+            version: Arc::default(),
             tally: Arc::default(),
         }
     }
@@ -195,10 +200,27 @@ impl ActiveFaults {
         tally.count(fault);
     }
 
-    /// Replaces the set.
-    pub fn replace(&self, faults: Faults) {
-        self.forget_all_but(&faults);
-        self.faults.send_replace(faults);
+    /// Takes over the set of another process, unless this one has seen a later change.
+    pub fn replace_if_newer(&self, version: i64, faults: &Faults) {
+        let is_newer = self.faults.send_if_modified(|active| {
+            let is_newer = self.version.fetch_max(version, Relaxed) < version;
+            if is_newer {
+                active.clone_from(faults);
+            }
+            is_newer
+        });
+        if is_newer {
+            self.forget_all_but(faults);
+        }
+    }
+
+    /// The set with its version, for another process.
+    pub fn versioned(&self) -> (i64, Vec<v1::Fault>) {
+        let faults = self.faults.borrow();
+        (
+            self.version.load(Relaxed),
+            faults.to_proto(machine_now_ms()),
+        )
     }
 
     fn forget_all_but(&self, faults: &Faults) {
@@ -209,15 +231,18 @@ impl ActiveFaults {
         tally.queue.retain(fault);
     }
 
-    /// Changes the faults in one step, and returns them afterwards.
-    pub fn change<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> (T, Faults) {
+    /// Changes the faults in one step.
+    pub fn change<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> T {
         let (mut changed, mut faults) = (None, Faults::default());
         self.faults.send_modify(|active| {
             changed = Some(change(active));
             faults = active.clone();
+            // The time makes it newer than a change that this process has missed.
+            let version = machine_now_ms().max(self.version.load(Relaxed) + 1);
+            self.version.store(version, Relaxed);
         });
         self.forget_all_but(&faults);
-        (changed.expect("send_modify calls its closure"), faults)
+        changed.expect("send_modify calls its closure")
     }
 
     /// The set.

@@ -3,6 +3,7 @@
 mod address;
 pub mod directory;
 pub mod fault_injection;
+pub mod fault_sync;
 pub mod forwarded;
 pub mod leaders;
 mod lingering_close;

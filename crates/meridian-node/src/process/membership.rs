@@ -63,6 +63,6 @@ async fn fetch_faults(chaos: ChaosService) {
     while problem.wait_for(Option::is_some).await.is_ok() {
         let is_solved = async { problem.wait_for(Option::is_none).await.is_ok() };
         let _ = tokio::time::timeout(FETCH_FAULTS_EVERY, is_solved).await;
-        chaos.fetch_from_peers().await;
+        chaos.sync().fetch_all().await;
     }
 }

@@ -18,7 +18,7 @@ impl RunningNode {
         const PAUSE: Duration = Duration::from_millis(200);
         let asking = async {
             loop {
-                self.process.chaos(true).fetch_from_peers().await;
+                self.process.chaos(true).sync().fetch_all().await;
                 tokio::time::sleep(PAUSE).await;
             }
         };

@@ -304,9 +304,9 @@ impl Node for PeerServer {
         call: Call<v1::SetFaultsRequest>,
     ) -> PeerResult<v1::SetFaultsResponse> {
         self.check_allowed()?;
-        let faults = Faults::from_proto(call.into_inner().faults, machine_now_ms());
-        let faults = faults.map_err(invalid)?;
-        self.node.faults.replace(faults);
+        let v1::SetFaultsRequest { faults, version } = call.into_inner();
+        let faults = Faults::from_proto(faults, machine_now_ms()).map_err(invalid)?;
+        self.node.faults.replace_if_newer(version, &faults);
         Ok(Reply::new(v1::SetFaultsResponse {}))
     }
 
@@ -334,8 +334,8 @@ impl Node for PeerServer {
     }
 
     async fn get_faults(&self, _: Call<v1::GetFaultsRequest>) -> PeerResult<v1::GetFaultsResponse> {
-        let faults = self.node.faults.current().to_proto(machine_now_ms());
-        Ok(Reply::new(v1::GetFaultsResponse { faults }))
+        let (version, faults) = self.node.faults.versioned();
+        Ok(Reply::new(v1::GetFaultsResponse { faults, version }))
     }
 
     async fn advance_clock(

@@ -416,7 +416,7 @@ impl Supervisor {
             }
         }
         if config.allow_chaos {
-            process.chaos(true).fetch_from_peers().await;
+            process.chaos(true).sync().fetch_first().await;
         }
         let listeners = match self.listeners.take() {
             Some(listeners) => listeners,

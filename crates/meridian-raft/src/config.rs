@@ -10,6 +10,9 @@ use crate::{DiskFaults, Memory, Quiescence, StateStore};
 /// ID of a node in its group.
 pub type NodeId = u64;
 
+/// The longest round trip between two nodes with which the default timeouts work.
+pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(500);
+
 /// Everything [`Group::start`](crate::Group::start) needs to know about one node.
 #[derive(Clone, Debug)]
 pub struct GroupConfig {
@@ -29,7 +32,8 @@ pub struct GroupConfig {
     pub memory: Memory,
     /// Time between two heartbeats of a leader. Default 100 ms.
     pub heartbeat: Duration,
-    /// Shortest silence after which a follower stands for election. Default 600 ms.
+    /// Shortest silence after which a follower stands for election, and the timeout of each message.
+    /// Default 600 ms.
     pub election_timeout_min: Duration,
     /// Longest silence after which a follower stands for election. Default 1200 ms.
     pub election_timeout_max: Duration,

@@ -66,6 +66,10 @@ impl Inbox {
                 question::<()>(&payload)?;
                 answer(self.known())
             }
+            kind::PROBE => {
+                question::<()>(&payload)?;
+                answer(!self.writer.is_full() && !self.catch_up.is_behind())
+            }
             _ => Err(HandleError::Malformed(format!("unknown kind {kind}"))),
         }
     }

@@ -12,6 +12,7 @@
 //! [`Machine::apply`], many entries at a time → the outcome returns to the proposer.
 
 mod catch_up;
+mod check_quorum;
 mod compaction;
 mod config;
 mod disk_faults;
@@ -51,7 +52,7 @@ mod types;
 mod wire;
 mod writer;
 
-pub use config::{Compaction, Fsync, GroupConfig, NodeId};
+pub use config::{Compaction, Fsync, GroupConfig, NodeId, ROUND_TRIP_MAX};
 pub use disk_faults::DiskFaults;
 pub use error::{HandleError, MembershipError, ProposeError, ReadError, TransferError};
 pub use group::Group;

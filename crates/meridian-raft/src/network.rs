@@ -25,6 +25,7 @@ use openraft::{RPCTypes, StorageError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::check_quorum::QuorumState;
 use crate::record::{decode_versioned, encode_versioned};
 use crate::runtime::blocking;
 use crate::snapshot::Image;
@@ -36,6 +37,7 @@ use crate::{NodeId, Transport, TransportError};
 
 /// Snapshots travel in pieces of this size; smaller ones under test, for there to be several.
 const PIECE_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
+const LARGE_SNAPSHOT_BYTES: f64 = 1024.0 * 1024.0;
 /// How often a receiver may ask to begin again before the attempt is given up.
 const RESTARTS_MAX: u32 = 3;
 
@@ -49,6 +51,7 @@ pub(crate) struct Peers {
     /// How long an append may take: the disk of a busy peer can be slower than a heartbeat.
     pub(crate) append_timeout: Duration,
     pub(crate) uploads: Arc<AtomicU64>,
+    pub(crate) quorum: QuorumState,
 }
 
 impl RaftNetworkFactory<Types> for Peers {
@@ -65,6 +68,7 @@ impl RaftNetworkFactory<Types> for Peers {
             transport: Arc::clone(&self.transport),
             append_timeout: self.append_timeout,
             uploads: Arc::clone(&self.uploads),
+            quorum: self.quorum.clone(),
         }
     }
 }
@@ -76,9 +80,17 @@ pub(crate) struct Peer {
     transport: Arc<dyn Transport>,
     append_timeout: Duration,
     uploads: Arc<AtomicU64>,
+    quorum: QuorumState,
 }
 
 impl Peer {
+    fn check_quorum(&self, vote: &Vote) -> Result<(), RPCError<Types>> {
+        match self.quorum.stops_appends_of(vote) {
+            true => Err(Unreachable::new(&io::Error::other("this leader has no quorum")).into()),
+            false => Ok(()),
+        }
+    }
+
     async fn call<Q: Serialize, A: DeserializeOwned>(
         &self,
         kind: u32,
@@ -113,10 +125,14 @@ impl Peer {
         image: Image,
         timeout: Duration,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        self.check_quorum(&vote)?;
         let spelt = blocking(move || Ok(image.into_bytes()));
         let spelt = spelt.await.map_err(read_failed)?;
         let upload = self.uploads.fetch_add(1, Ordering::Relaxed);
         let total = spelt.len() as u64;
+        // The whole timeout is for a large snapshot. The loss of a small one is noticed sooner.
+        let share = (total as f64 / LARGE_SNAPSHOT_BYTES).clamp(0.2, 1.0);
+        let timeout = timeout.mul_f64(share);
         let (mut offset, mut restarts) = (0, 0);
         loop {
             let sent = total.min(offset + PIECE_BYTES);
@@ -175,6 +191,7 @@ impl RaftNetworkV2<Types> for Peer {
             let deposed = io::Error::other("a newer leader has committed entries");
             return Err(RPCError::Unreachable(Unreachable::new(&deposed)));
         }
+        self.check_quorum(&request.vote)?;
         let append = Append::from(&request);
         let appended: Appended = self
             .call(
@@ -208,7 +225,7 @@ impl RaftNetworkV2<Types> for Peer {
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         let candidacy = Candidacy::from(&request);
         let voted: Voted = self
-            .call(kind::VOTE, RPCTypes::Vote, &candidacy, option.soft_ttl())
+            .call(kind::VOTE, RPCTypes::Vote, &candidacy, option.hard_ttl())
             .await?;
         Ok(voted.into())
     }
@@ -224,7 +241,7 @@ impl RaftNetworkV2<Types> for Peer {
                 kind::PRE_VOTE,
                 RPCTypes::Vote,
                 &candidacy,
-                option.soft_ttl(),
+                option.hard_ttl(),
             )
             .await?;
         Ok(voted.into())
@@ -259,7 +276,7 @@ impl RaftNetworkV2<Types> for Peer {
                 kind::TRANSFER,
                 RPCTypes::TransferLeader,
                 &transfer,
-                option.soft_ttl(),
+                option.hard_ttl(),
             )
             .await?;
         Ok(Ok(()))
@@ -294,6 +311,7 @@ mod tests {
             transport: Arc::new(AcceptsAll),
             append_timeout: Duration::from_secs(60),
             uploads: Arc::default(),
+            quorum: QuorumState::default(),
         };
         let mut peer = peers.new_client(2, &Default::default()).await;
         for (commit, is_sent) in [(id(1, 1, 8), true), (id(3, 2, 13), false)] {

@@ -6,7 +6,7 @@
 //! what has changed with each; `campaign` stands for election until the group has a leader;
 //! `end_core` ends the core when the node cannot go on, and `Writer::watch_disk` sees that of a disk
 //! that no longer answers; `TimerSwitch` stops the timers of an idle group; `Router` follows who the
-//! members are. The writer is a thread. All end with [`Node::stop`].
+//! members are; `CheckQuorum` sends heartbeats. The writer is a thread. All end with [`Node::stop`].
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -19,6 +19,7 @@ use openraft::{Config, SnapshotPolicy};
 use tokio::task::JoinHandle;
 
 use crate::catch_up::CatchUp;
+use crate::check_quorum::{CheckQuorum, QuorumState};
 use crate::compaction::{shorten_log, take_snapshots};
 use crate::engine::disk::Life;
 use crate::engine::{Change, Stored};
@@ -136,9 +137,11 @@ impl Node {
             timeout: config.election_timeout_min,
             round: tokio::sync::Mutex::default(),
         });
+        let quorum = QuorumState::default();
         let peers = Peers {
+            quorum: quorum.clone(),
             node_id: config.node_id,
-            transport,
+            transport: Arc::clone(&transport),
             append_timeout: config.election_timeout_min,
             uploads: Arc::new(AtomicU64::new(0)),
         };
@@ -167,6 +170,7 @@ impl Node {
         let catch_up = CatchUp::new(&config, &log, writer.clone(), behind);
         let catch_up = Arc::new(catch_up);
         let sources = StatusSources {
+            quorum: quorum.clone(),
             log: log.clone(),
             writer,
             applied: applied.clone(),
@@ -231,12 +235,26 @@ impl Node {
             let newest = snapshots.newest();
             node.spawn(async move { store.follow(&tree, life, newest).await });
         }
+        let timers_run = watch::Sender::new(true);
+        let check_quorum = CheckQuorum {
+            node_id: config.node_id,
+            raft: raft.clone(),
+            transport,
+            writer: node.sources.writer.clone(),
+            state: quorum,
+            leader: node.leader_watch(),
+            timers_run: timers_run.subscribe(),
+            heartbeat: config.heartbeat,
+            timeout: config.election_timeout_min,
+        };
+        node.spawn(check_quorum.run());
         if let Some(quiescence) = config.quiescence {
             let switch = TimerSwitch {
                 node_id: config.node_id,
                 raft: raft.clone(),
                 status: node.status.clone(),
                 quiescence,
+                timers_run,
                 heartbeat: config.heartbeat,
             };
             node.spawn(switch.run());
@@ -338,7 +356,9 @@ fn raft_config(config: &GroupConfig) -> anyhow::Result<Config> {
     let ms = |duration: Duration| u64::try_from(duration.as_millis());
     let raft_config = Config {
         cluster_name: "meridian".to_owned(),
-        heartbeat_interval: ms(config.heartbeat)?,
+        // Only the timeout of a heartbeat, and five ticks. `CheckQuorum` sends them.
+        heartbeat_interval: ms(config.election_timeout_min)?.saturating_sub(1),
+        enable_heartbeat: false,
         election_timeout_min: ms(config.election_timeout_min)?,
         election_timeout_max: ms(config.election_timeout_max)?,
         install_snapshot_timeout: ms(SNAPSHOT_PIECE_TIMEOUT)?,
@@ -366,12 +386,13 @@ async fn end_core(raft: Raft, failure: Failure) {
     drop(runtime::spawn(async move { raft.shutdown().await }));
 }
 
-/// Stands for election, once a heartbeat, until there is a leader: the others may not be up yet.
+/// Stands for election until there is a leader: the others may not be up yet. A new round discards
+/// the votes of the last one, so the pauses grow for the sake of slow links.
 async fn campaign(
     raft: Raft,
     catch_up: Arc<CatchUp>,
     mut status: watch::Receiver<Status>,
-    pause: Duration,
+    mut pause: Duration,
     has_history: bool,
 ) {
     // A new group has its election when it is founded. After a restart, the leader that this node
@@ -387,5 +408,6 @@ async fn campaign(
         if raft.trigger().elect(true).await.is_err() {
             return;
         }
+        pause = pause.saturating_mul(3) / 2;
     }
 }

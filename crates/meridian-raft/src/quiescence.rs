@@ -116,6 +116,8 @@ pub(crate) struct TimerSwitch {
     pub(crate) status: watch::Receiver<Status>,
     pub(crate) quiescence: Quiescence,
     pub(crate) heartbeat: Duration,
+    /// For the timers outside of openraft.
+    pub(crate) timers_run: watch::Sender<bool>,
 }
 
 impl TimerSwitch {
@@ -126,7 +128,7 @@ impl TimerSwitch {
             let mut has_stopped_timers = false;
             let quiescent = async {
                 if let Some(_report) = self.until_all_are_at(&position).await {
-                    self.raft.runtime_config().tick(false);
+                    self.set_timers(false);
                     has_stopped_timers = true;
                     self.until(|it| !it.are_all_at(&position, None)).await;
                 }
@@ -205,7 +207,12 @@ impl TimerSwitch {
             // It is refused if there is a newer leader, and fails if the core has ended.
             drop(self.raft.append_entries(heartbeat).await);
         }
-        self.raft.runtime_config().tick(true);
+        self.set_timers(true);
+    }
+
+    fn set_timers(&self, run: bool) {
+        self.raft.runtime_config().tick(run);
+        self.timers_run.send_replace(run);
     }
 
     fn leads(&self, position: &Position) -> bool {

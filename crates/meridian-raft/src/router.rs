@@ -13,7 +13,9 @@ use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
+use crate::check_quorum::warn_of_unreachable;
 use crate::inbox::Inbox;
 use crate::node::Raft;
 use crate::record::{LoggedMembers, decode_versioned, encode_versioned};
@@ -21,6 +23,9 @@ use crate::runtime::watch;
 use crate::types::StoredMembership;
 use crate::wire::{Introduction, kind};
 use crate::{GroupConfig, Members, NodeId, Role, Transport, TransportError};
+
+/// How often a node without a leader repeats that its peers do not respond.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) struct Router {
     node_id: NodeId,
@@ -154,6 +159,7 @@ impl Router {
     /// Asks the peers who the members are, while this node is no voter or has no leader. A healthy
     /// group sends nothing.
     pub(crate) async fn ask_peers(self: Arc<Self>) {
+        let mut last_warning: Option<Instant> = None;
         loop {
             tokio::time::sleep(self.timeout).await;
             if self.members().role(self.node_id) == Some(Role::Voter) {
@@ -164,7 +170,19 @@ impl Router {
                 true => members.nodes().collect(),
                 false => self.configured.clone(),
             };
-            for answer in self.ask_all(peers).await.into_values().flatten() {
+            let size = peers.len();
+            let answers = self.ask_all(peers).await;
+            let timed_out = answers
+                .iter()
+                .filter(|(_, it)| matches!(it, Err(TransportError::Timeout)));
+            let timed_out: Vec<NodeId> = timed_out.map(|(node, _)| *node).collect();
+            if 2 * timed_out.len() >= size
+                && last_warning.is_none_or(|it| it.elapsed() > WARNING_INTERVAL)
+            {
+                warn_of_unreachable(self.node_id, &timed_out);
+                last_warning = Some(Instant::now());
+            }
+            for answer in answers.into_values().flatten() {
                 self.learn_from_peer(answer.committed);
             }
         }

@@ -28,6 +28,9 @@ pub struct Status {
     pub syncs: u64,
     /// Whether writes wait until there is room on the disk.
     pub disk_full: bool,
+    /// Empty unless this node leads and no majority responds to it. Then the voters that do not. Only
+    /// [`Node::status`](crate::Node::status) has the current value.
+    pub unreachable: Vec<NodeId>,
     /// Why the node's Raft core or disk has failed for good, if it has. Only a restart helps.
     pub fatal: Option<String>,
 }

@@ -7,6 +7,7 @@ use openraft::async_runtime::watch::WatchReceiver as _;
 
 use crate::Status;
 use crate::catch_up::CatchUp;
+use crate::check_quorum::QuorumState;
 use crate::log_store::Log;
 use crate::node::Raft;
 use crate::runtime::watch;
@@ -18,6 +19,7 @@ use crate::writer::Writer;
 pub(crate) struct StatusSources {
     pub(crate) log: Log,
     pub(crate) writer: Writer,
+    pub(crate) quorum: QuorumState,
     pub(crate) applied: watch::Receiver<u64>,
 }
 
@@ -38,6 +40,7 @@ impl StatusSources {
             log_bytes: self.log.bytes(),
             syncs: self.writer.syncs(),
             disk_full: self.writer.is_full(),
+            unreachable: self.quorum.unreachable(&metrics.vote),
             fatal: self
                 .writer
                 .failure()

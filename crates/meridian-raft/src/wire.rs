@@ -20,6 +20,8 @@ pub(crate) mod kind {
     pub(crate) const TRANSFER: u32 = 5;
     pub(crate) const RECOVERY: u32 = 6;
     pub(crate) const MEMBERS: u32 = 7;
+    /// Asks whether the node can take entries. Unlike a heartbeat, it renews no lease.
+    pub(crate) const PROBE: u32 = 8;
 }
 
 /// Entries for a follower; none is a heartbeat.

@@ -98,7 +98,12 @@ impl Writer {
             while let Some(first) = tasks.recv().await {
                 let batch = thread.gather(first, &mut tasks);
                 let stop = batch.stop;
-                let written = thread.write(&batch);
+                let written = loop {
+                    match thread.try_write(&batch) {
+                        Some(result) => break result,
+                        None => tokio::time::sleep(ROOM_EVERY).await,
+                    }
+                };
                 let waited = crate::runtime::blocking(|| Ok(())).await;
                 let result = written.and(waited).and_then(|()| thread.sync(&batch));
                 batch.tell(&result);
@@ -258,7 +263,12 @@ impl WriterThread {
         while let Some(first) = tasks.blocking_recv() {
             let batch = self.gather(first, &mut tasks);
             let stop = batch.stop;
-            let written = self.write(&batch);
+            let written = loop {
+                match self.try_write(&batch) {
+                    Some(result) => break result,
+                    None => std::thread::sleep(ROOM_EVERY),
+                }
+            };
             let result = written.and_then(|()| self.sync(&batch));
             batch.tell(&result);
             if stop {
@@ -294,27 +304,27 @@ impl WriterThread {
         batch
     }
 
-    fn write(&mut self, batch: &Batch) -> io::Result<()> {
+    /// `None` if the disk is full, and the write has to be retried.
+    fn try_write(&mut self, batch: &Batch) -> Option<io::Result<()>> {
         if let Some((kind, reason)) = &self.error {
-            return Err(io::Error::new(*kind, reason.clone()));
+            return Some(Err(io::Error::new(*kind, reason.clone())));
         }
         if batch.changes.is_empty() {
-            return Ok(());
+            return Some(Ok(()));
         }
-        let mut result = self.engine.write(&batch.changes);
-        while result.as_ref().is_err_and(is_full) && !self.progress.stops.load(Ordering::Relaxed) {
+        let result = self.engine.write(&batch.changes);
+        if result.as_ref().is_err_and(is_full) && !self.progress.stops.load(Ordering::Relaxed) {
             if !self.progress.is_full.swap(true, Ordering::Relaxed) {
                 tracing::error!("the disk is full: writes wait until space is available");
             }
-            std::thread::sleep(ROOM_EVERY);
             // It does answer, so it is not taken for one that has failed.
             *self.progress.began() = Some(Instant::now());
-            result = self.engine.write(&batch.changes);
+            return None;
         }
         if self.progress.is_full.swap(false, Ordering::Relaxed) && result.is_ok() {
             tracing::info!("disk space is available again");
         }
-        self.note(result)
+        Some(self.note(result))
     }
 
     fn sync(&mut self, batch: &Batch) -> io::Result<()> {

@@ -5,16 +5,16 @@ use std::time::Duration;
 use futures::future::{join, join_all};
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::{DescribeRequest, DescribeResponse, NodeProblem, StatusResponse};
-use meridian_raft::NodeId;
+use meridian_raft::{NodeId, ROUND_TRIP_MAX};
 use meridian_serving::time_limits;
 
 use crate::peers::directory::Directory;
-use crate::peers::node_problem::{self, NOT_A_MEMBER};
+use crate::peers::node_problem::{self, NO_QUORUM, NOT_A_MEMBER};
 use crate::topology::addresses::{NodeAddress, RegionAddresses};
 use crate::topology::node_name::NodeName;
 
 /// How long a node may take to say how it is.
-const ANSWER_WITHIN: Duration = Duration::from_millis(500);
+const ANSWER_WITHIN: Duration = ROUND_TRIP_MAX.saturating_add(Duration::from_millis(200));
 
 pub struct RegionSurvey {
     pub region: RegionName,
@@ -38,7 +38,11 @@ pub struct NodeSurvey {
 impl NodeSurvey {
     /// Whether it answers and takes part in its region.
     pub fn is_up(&self) -> bool {
-        self.status.is_some() && self.problem.is_none()
+        self.status.is_some()
+            && self
+                .problem
+                .as_ref()
+                .is_none_or(|it| it.status == NO_QUORUM)
     }
 }
 
@@ -49,9 +53,12 @@ impl RegionSurvey {
         up.filter_map(|it| it.status.as_ref())
     }
 
-    /// A leader counts only if it agrees that it leads. Of two, the one in the later term is right.
+    /// A leader counts only if it agrees that it leads, and has a quorum.
+    /// Of two, the one in the later term is right.
     pub fn leader(&self) -> Option<&StatusResponse> {
-        let leaders = self.statuses().filter(|it| it.leader_id == it.node_id);
+        let well = self.voters.iter().filter(|it| it.problem.is_none());
+        let statuses = well.filter_map(|it| it.status.as_ref());
+        let leaders = statuses.filter(|it| it.leader_id == it.node_id);
         leaders.max_by_key(|it| it.term)
     }
 }

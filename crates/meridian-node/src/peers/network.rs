@@ -17,6 +17,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncBufReadExt as _, DuplexStream};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
+use tokio::time::timeout;
 use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
@@ -27,13 +28,13 @@ use crate::peers::raft_stream::{self, IncomingStreams};
 use crate::peers::secret_check::{EXPORTER_LABEL, SecretCheck, Side};
 use crate::topology::node_name::NodeName;
 
-/// How long it may take to connect, before the next node is tried. A machine that is gone does not
-/// answer, and a process that hangs shows no certificate.
+/// How long each of the three round trips of connecting may take, before the next node is tried.
+/// A machine that is gone does not answer, and a process that hangs shows no certificate.
 const CONNECT_WITHIN: Duration = Duration::from_millis(750);
 
 /// How long a caller may take to show its certificate. It is longer than the caller waits: a request
 /// on a connection that was refused after all would end without its outcome.
-const INTRODUCED_WITHIN: Duration = Duration::from_secs(2);
+const INTRODUCED_WITHIN: Duration = Duration::from_secs(3);
 
 /// How often a connection is asked whether it still is one, and how long it may take to answer. The
 /// system alone would go on sending into a broken one for minutes.
@@ -243,35 +244,30 @@ impl Network {
                 }
             }
             Network::Tcp(tls, secrets) => {
-                let met = async {
-                    let stream = TcpStream::connect(&*address.find().await?).await?;
-                    set_options(&stream)?;
-                    let connected = tls.connect(stream).await;
-                    let (mut stream, name) = connected.map_err(|error| match error.kind() {
-                        io::ErrorKind::InvalidData => {
-                            io::Error::other(format!("it belongs to another cluster: {error}"))
-                        }
-                        _ => error,
-                    })?;
-                    let met: NodeName = name.parse()?;
-                    if met != *node {
-                        return Err(io::Error::other(format!(
-                            "found {met} at that address: correct the address in [[regions.{}]] \
-                             or in `meridian member`",
-                            node.region
-                        )));
+                let connected = async { TcpStream::connect(&*address.find().await?).await };
+                let stream = timeout(CONNECT_WITHIN, connected).await??;
+                set_options(&stream)?;
+                let connected = timeout(CONNECT_WITHIN, tls.connect(stream)).await?;
+                let (mut stream, name) = connected.map_err(|error| match error.kind() {
+                    io::ErrorKind::InvalidData => {
+                        io::Error::other(format!("it belongs to another cluster: {error}"))
                     }
-                    let session = stream.get_ref().1;
-                    let exported = session.export_keying_material([0; 32], EXPORTER_LABEL, None);
-                    let exported = exported.map_err(io::Error::other)?;
-                    let compared = secrets.compare(&mut stream, &exported, Side::Client, node);
-                    compared.await?;
-                    Ok(stream)
-                };
-                match tokio::time::timeout(CONNECT_WITHIN, met).await {
-                    Ok(stream) => Ok(Box::new(stream?)),
-                    Err(_) => Err(io::ErrorKind::TimedOut.into()),
+                    _ => error,
+                })?;
+                let met: NodeName = name.parse()?;
+                if met != *node {
+                    return Err(io::Error::other(format!(
+                        "found {met} at that address: correct the address in [[regions.{}]] \
+                             or in `meridian member`",
+                        node.region
+                    )));
                 }
+                let session = stream.get_ref().1;
+                let exported = session.export_keying_material([0; 32], EXPORTER_LABEL, None);
+                let exported = exported.map_err(io::Error::other)?;
+                let compared = secrets.compare(&mut stream, &exported, Side::Client, node);
+                timeout(CONNECT_WITHIN, compared).await??;
+                Ok(Box::new(stream))
             }
         }
     }

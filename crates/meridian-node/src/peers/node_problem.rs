@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use meridian_proto::node::v1::NodeProblem;
+use meridian_raft::{NodeId, ROUND_TRIP_MAX};
 use tokio::sync::watch;
 
 use crate::peers::secret_check::Secret;
@@ -13,6 +14,21 @@ pub const NOT_A_MEMBER: &str = "not a member";
 
 /// The status of a node that is being added.
 pub const LEARNER: &str = "learner";
+
+/// The status of a leader to which no majority responds. It still serves what needs no leader.
+pub const NO_QUORUM: &str = "no quorum";
+
+pub fn no_quorum(node: &NodeName, unreachable: &[NodeId]) -> NodeProblem {
+    let names = unreachable.iter().map(|id| node_name(&node.region, *id));
+    NodeProblem {
+        status: NO_QUORUM.to_owned(),
+        message: format!(
+            "{node} cannot lead without a majority, and gets no response from {}: they are down or \
+             cut off, or a round trip takes longer than the limit of {ROUND_TRIP_MAX:?}",
+            names.collect::<Vec<_>>().join(", ")
+        ),
+    }
+}
 
 pub fn never_added(node: &NodeName, peer_address: &str) -> NodeProblem {
     let name = node_name(&node.region, node.id);

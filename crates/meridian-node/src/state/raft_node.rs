@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use meridian_kms::{Change, CommitResult, Entry, OlderPart, Region, RegionName, Timestamp};
-use meridian_raft::{Group, NodeId, ProposeError, Status};
+use meridian_raft::{Group, NodeId, ProposeError, ROUND_TRIP_MAX, Status};
 use meridian_serving::{Leader, Member, NotCommitted, Views as _, barrier, time_limits};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -20,8 +20,9 @@ use crate::state::region_states::RegionStates;
 use crate::state::view::View;
 use crate::topology::node_name::node_name;
 
-/// How long to wait for another node's answer before asking again, perhaps another leader.
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long to wait for the leader's read index. That takes up to three round trips: the request's
+/// own, the heartbeat in flight, and a new one.
+const ASK_TIMEOUT: Duration = ROUND_TRIP_MAX.saturating_mul(4);
 
 /// How long a node may take to lead in place of another.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(1);
@@ -228,7 +229,12 @@ impl RaftNode {
             let mut client = client.clone();
             Box::pin(async move { client.read_index(ReadIndexRequest {}).await })
         });
-        match asked.await.ok()?.into_inner().result? {
+        let mut status = self.status.clone();
+        let answer = tokio::select! {
+            answer = asked => answer.ok()?,
+            _ = status.wait_for(|it| it.leader != Some(leader)) => return None,
+        };
+        match answer.into_inner().result? {
             Answer::Index(index) => Some(index),
             Answer::LeaderAddress(_) => None,
         }

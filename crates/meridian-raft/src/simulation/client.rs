@@ -11,6 +11,7 @@ use super::cluster::Cluster;
 use super::history::{self, Outcome};
 use super::server::{Answer, Ask, serve};
 use super::{dice, judge};
+use crate::NodeId;
 
 /// Keys in use: few, so that the clients meet.
 const KEYS: u64 = 4;
@@ -53,6 +54,16 @@ pub(super) async fn run(cluster: Arc<Cluster>, client: u64, goes_on: impl Fn() -
 
 /// One call with its attempts. Returns how it ended.
 pub(super) async fn call(cluster: &Arc<Cluster>, client: u64, ask: Ask) -> Outcome {
+    call_at(cluster, None, client, ask).await
+}
+
+/// The same at one node, if one is given.
+pub(super) async fn call_at(
+    cluster: &Arc<Cluster>,
+    node: Option<NodeId>,
+    client: u64,
+    ask: Ask,
+) -> Outcome {
     let (key, number) = match ask {
         Ask::Append { key, number, .. } => (key, Some(number)),
         Ask::Read { key } => (key, None),
@@ -61,7 +72,7 @@ pub(super) async fn call(cluster: &Arc<Cluster>, client: u64, ask: Ask) -> Outco
     note!("call {call} of client {client}: {ask:?}");
     let mut outcome = Outcome::Failed;
     for _ in 0..ATTEMPTS {
-        match attempt(cluster, ask).await {
+        match attempt(cluster, node, ask).await {
             Answer::Appended(index) => {
                 if let Some(number) = number {
                     judge::acknowledged(number, index);
@@ -82,8 +93,9 @@ pub(super) async fn call(cluster: &Arc<Cluster>, client: u64, ask: Ask) -> Outco
     outcome
 }
 
-async fn attempt(cluster: &Arc<Cluster>, ask: Ask) -> Answer {
-    let running = cluster.all_running();
+async fn attempt(cluster: &Arc<Cluster>, node: Option<NodeId>, ask: Ask) -> Answer {
+    let mut running = cluster.all_running();
+    running.retain(|it| node.is_none_or(|node| node == it.node));
     if running.is_empty() {
         return Answer::Refused;
     }

@@ -43,6 +43,7 @@ pub(super) struct Disk {
     root: PathBuf,
     synced: Arc<Mutex<Synced>>,
     failing: Arc<AtomicBool>,
+    full: Arc<AtomicBool>,
     damaged: Arc<AtomicBool>,
 }
 
@@ -67,6 +68,7 @@ impl Disk {
             root,
             synced: Arc::default(),
             failing: Arc::default(),
+            full: Arc::default(),
             damaged: Arc::default(),
         }
     }
@@ -137,6 +139,10 @@ impl Disk {
     /// The next sync fails, and with it the disk until the process is gone.
     pub(super) fn fail_next_sync(&self) {
         self.failing.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn set_full(&self, is_full: bool) {
+        self.full.store(is_full, Ordering::Relaxed);
     }
 
     /// The segments of the log with their lengths.
@@ -230,6 +236,9 @@ impl Engine for FaultyEngine {
                 "node {} goes on writing after its disk has failed",
                 self.disk.node
             ));
+        }
+        if self.disk.full.load(Ordering::Relaxed) {
+            return Err(io::ErrorKind::StorageFull.into());
         }
         for change in changes {
             note!("disk {} {}", self.disk.node, Shown(change));

@@ -112,7 +112,7 @@ pub(super) fn a_while() -> Duration {
 async fn strike(cluster: Arc<Cluster>, kind: Kind) {
     match kind {
         Kind::Partition => {
-            let (one, other) = NODES.iter().partition(|_| dice::one_in(2));
+            let (one, other): (Vec<_>, Vec<_>) = NODES.iter().partition(|_| dice::one_in(2));
             cut("partition", &cluster, both_ways(&one, &other)).await;
         }
         Kind::OneWay => {
@@ -121,8 +121,8 @@ async fn strike(cluster: Arc<Cluster>, kind: Kind) {
         }
         Kind::Isolate => {
             let alone = node(&cluster);
-            let others = NODES.iter().copied().filter(|it| *it != alone).collect();
-            cut("isolated node", &cluster, both_ways(&vec![alone], &others)).await;
+            let others: Vec<_> = NODES.iter().copied().filter(|it| *it != alone).collect();
+            cut("isolated node", &cluster, both_ways(&[alone], &others)).await;
         }
         Kind::Loss => {
             count("loss");
@@ -248,7 +248,7 @@ fn link() -> Vec<(NodeId, NodeId)> {
     }
 }
 
-fn both_ways(one: &Vec<NodeId>, other: &Vec<NodeId>) -> Vec<(NodeId, NodeId)> {
+pub(super) fn both_ways(one: &[NodeId], other: &[NodeId]) -> Vec<(NodeId, NodeId)> {
     let mut ways = Vec::new();
     for &here in one {
         for &there in other {

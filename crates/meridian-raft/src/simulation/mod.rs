@@ -11,7 +11,8 @@
 //! happens: `client.rs`, `server.rs`, `faults.rs` with
 //! `outages.rs` and `administration.rs`. What must hold: `judge.rs`, `history.rs`.
 //! `member_drill.rs` is a second kind of run, in which the group grows, moves and shrinks. In
-//! `idle_drill.rs`, faults hit a group that has stopped its timers.
+//! `idle_drill.rs`, faults hit a group that has stopped its timers. In `liveness.rs`, a majority has
+//! to serve while faults last.
 //!
 //! More seeds, or one again with its whole event log:
 //!
@@ -34,6 +35,7 @@ mod faults;
 mod history;
 mod idle_drill;
 mod judge;
+mod liveness;
 mod machine;
 mod member_drill;
 mod member_stories;

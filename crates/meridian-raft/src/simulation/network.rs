@@ -53,6 +53,8 @@ pub(super) struct Weather {
     /// How many messages of a thousand are seconds late.
     pub(super) stragglers_permille: u64,
     holds: Faulty,
+    /// The latency of slow directions, in milliseconds.
+    pub(super) latency_ms: BTreeMap<(NodeId, NodeId), u64>,
     /// How long one message keeps a narrow direction, in milliseconds.
     narrow_ms: BTreeMap<(NodeId, NodeId), u64>,
     /// When each narrow direction is free again.
@@ -76,6 +78,15 @@ impl Network {
 
     pub(super) fn mend(&self, ways: &[(NodeId, NodeId)]) {
         self.weather().cuts.take(ways);
+    }
+
+    /// Ends all cuts and the latency of these directions.
+    pub(super) fn heal(&self, ways: &[(NodeId, NodeId)]) {
+        let mut weather = self.weather();
+        for way in ways {
+            weather.cuts.0.remove(way);
+            weather.latency_ms.remove(way);
+        }
     }
 
     pub(super) fn hold(&self, ways: &[(NodeId, NodeId)]) {
@@ -118,6 +129,10 @@ impl Network {
     /// A message's way from one node to another, once it is under way; false if it does not
     /// arrive.
     async fn pass(&self, from: NodeId, to: NodeId) -> bool {
+        let latency_ms = self.weather().latency_ms.get(&(from, to)).copied();
+        if let Some(latency_ms) = latency_ms {
+            sleep(Duration::from_millis(latency_ms)).await;
+        }
         if let Some(turn) = self.turn(from, to) {
             sleep_until(turn).await;
         }

@@ -5,9 +5,9 @@ use std::ops::Range;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::idle_drill;
 use super::member_drill::drill;
 use super::run::{Report, run, tell};
+use super::{idle_drill, liveness};
 
 /// Seeds of the usual test: as many as take some seconds.
 const SEEDS: Range<u64> = 0..50;
@@ -22,6 +22,9 @@ const DRILL_SEEDS: Range<u64> = 0..4;
 
 /// Seeds of the drill of a quiescent group.
 const IDLE_SEEDS: Range<u64> = 0..12;
+
+/// Seeds of the liveness tests.
+const LIVENESS_SEEDS: Range<u64> = 0..24;
 
 fn seeds_wanted() -> Option<Range<u64>> {
     let text = std::env::var("MERIDIAN_SEEDS").ok()?;
@@ -183,6 +186,36 @@ fn idle_groups_wake_up_for_every_fault() {
     for what in ["failover from quiescence", "a write keeps the leader"] {
         assert!(total[what] >= seeds.end - seeds.start, "{what}");
     }
+}
+
+#[test]
+fn liveness_of_a_majority_under_lasting_faults() {
+    let seeds = seeds_wanted().unwrap_or(LIVENESS_SEEDS);
+    let total = run_each(seeds.clone(), "liveness_of", |seed, traced| {
+        tell(seed, traced, liveness::lasting_faults())
+    });
+    assert_eq!(total["a majority serves"], 3 * (seeds.end - seeds.start));
+    if seeds == LIVENESS_SEEDS {
+        for what in [
+            "idle group",
+            "lasting crash",
+            "lasting cut",
+            "lasting full disk",
+            "lasting one-way cut",
+            "lasting slow link",
+        ] {
+            assert!(total.contains_key(what), "no run had this: {what}");
+        }
+    }
+}
+
+#[test]
+fn liveness_with_round_trips_of_500_ms() {
+    let seeds = seeds_wanted().unwrap_or(LIVENESS_SEEDS);
+    let total = run_each(seeds.clone(), "liveness_with", |seed, traced| {
+        tell(seed, traced, liveness::slow_links())
+    });
+    assert_eq!(total["slow links keep the leader"], seeds.end - seeds.start);
 }
 
 /// The part of the next test that runs in a process of its own.

@@ -115,7 +115,7 @@ async fn read_barrier(running: &Running) -> bool {
                 let (cluster, node) = (&running.cluster, running.node);
                 let address = address_of(running, leader);
                 let leader = (leader, address.as_str());
-                let asked = network::call(cluster, node, leader, PATIENCE / 4, true, there).await;
+                let asked = network::call(cluster, node, leader, PATIENCE, true, there).await;
                 asked.unwrap_or(None)
             }
             None => None,

@@ -177,6 +177,7 @@ def test_the_status_tells_how_each_region_is(tmp_path):
                 [AP, "none", "0 of 3", "1", "unknown"],
                 *([f"fault {id}: {words}"] for id, words, _ in faults),
                 [f"down: {AP} (no leader)"],
+                ["", f"no node of {AP} is running in this process"],
             ],
         )
         assert [run("status")[0], run("health")[0], run("health", "--live")[0]] == [3, 1, 0]

@@ -105,11 +105,26 @@ pub struct NodeStatus {
 pub struct Health {
     /// `ok`, or what is missing.
     pub status: String,
-    /// The cause and the remedy, if the node that answers refuses clients.
+    /// The cause.
     pub message: Option<String>,
     pub regions_without_leader: Vec<String>,
     #[serde(default)]
     pub regions_without_seed: Vec<String>,
+    /// Empty from a cluster of an earlier release.
+    #[serde(default)]
+    pub regions: Vec<RegionHealth>,
+}
+
+/// Whether a read and a write would succeed in a region.
+#[derive(Deserialize, Serialize)]
+pub struct RegionHealth {
+    #[serde(skip_serializing)]
+    pub region: String,
+    pub status: String,
+    pub reads: bool,
+    pub writes: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
 }
 
 impl Cluster {
@@ -214,6 +229,14 @@ impl Cluster {
     /// If the answer does not come or is not that of a front door.
     pub async fn health(&self) -> anyhow::Result<Health> {
         self.page("/health").await
+    }
+
+    /// Checks only that the endpoint responds.
+    ///
+    /// # Errors
+    /// It does not, or is not a Meridian cluster.
+    pub async fn check_live(&self) -> anyhow::Result<()> {
+        self.page::<Health>("/health?live").await.map(drop)
     }
 
     async fn page<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {

@@ -11,6 +11,7 @@ mod config;
 mod disk;
 mod events;
 mod faults;
+mod health;
 mod http;
 mod members;
 mod monitoring;

@@ -3,7 +3,7 @@
 
 mod collect;
 mod cut;
-mod file;
+pub mod file;
 pub mod offer;
 mod secrets;
 

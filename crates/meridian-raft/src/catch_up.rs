@@ -13,6 +13,9 @@
 //! recognised: a founder that lost its disk, and reaches only members that never had any data,
 //! founds a second group. To prevent this, start a node that replaces another with
 //! [`GroupConfig::joins`].
+//!
+//! A restored node is treated like an empty one whose log starts after the snapshot: its group may
+//! have been restored from the same file long ago.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,12 +25,13 @@ use openraft::RaftMetrics;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 
 use crate::engine::Change;
+use crate::initial_state::COVERS;
 use crate::log_store::Log;
 use crate::node::Raft;
 use crate::recovery::GroupPosition;
 use crate::types::{LogId, Types, Vote};
 use crate::writer::Writer;
-use crate::{GroupConfig, NodeId};
+use crate::{GroupConfig, GroupId, NodeId};
 
 /// Entry 0 founds the group and entry 1 is the first leader's own; to a leader who has sent only
 /// these nothing was acknowledged that could be lost.
@@ -36,8 +40,10 @@ const HISTORY_BEGINS: u64 = 2;
 /// Whether this node is catching up.
 pub(crate) struct CatchUp {
     node_id: NodeId,
-    /// Who founds the group.
+    /// Who founds the group. `None` after a restore, when any node may be the first leader.
     founder: Option<NodeId>,
+    /// The last index of a log before the group's first election.
+    start: u64,
     writer: Writer,
     /// Whether this node may have known more in an earlier life, and has yet to meet its group.
     fresh: AtomicBool,
@@ -56,19 +62,29 @@ enum CatchUpState {
 }
 
 impl CatchUp {
-    pub(crate) fn new(config: &GroupConfig, log: &Log, writer: Writer, behind: bool) -> Self {
-        let founder = config.founder();
+    pub(crate) fn new(
+        config: &GroupConfig,
+        log: &Log,
+        writer: Writer,
+        behind: bool,
+        group: Option<GroupId>,
+    ) -> Self {
+        let is_restored = group.is_some_and(GroupId::is_newly_restored);
+        let start = if is_restored { COVERS } else { 0 };
+        let founder = config.founder().filter(|_| !is_restored);
         let is_founder = founder == Some(config.node_id);
         // A founder writes its first vote before it has met anybody, and adopts the next from
         // an answer: only an election that it won shows that the disk is the old one. Others
         // write none before they are asked.
-        let promised = log.vote().is_some_and(|vote| {
-            !is_founder || vote.committed && vote.leader_id.node_id == config.node_id
-        });
-        let knows_nothing = log.last().is_none_or(|last| last.index == 0);
+        let promised = !is_restored
+            && log.vote().is_some_and(|vote| {
+                !is_founder || vote.committed && vote.leader_id.node_id == config.node_id
+            });
+        let knows_nothing = log.last().is_none_or(|last| last.index == start);
         Self {
             node_id: config.node_id,
             founder,
+            start,
             fresh: AtomicBool::new(knows_nothing && !promised),
             progress: Mutex::new(match behind {
                 true => CatchUpState::Asking,
@@ -120,8 +136,11 @@ impl CatchUp {
         raft: &Raft,
         request: &VoteRequest<Types>,
     ) -> io::Result<()> {
-        let founding = Some(request.vote.leader_id.node_id) == self.founder
-            && request.last_log_id.is_none_or(|last| last.index == 0);
+        let candidate = request.vote.leader_id.node_id;
+        let founding = self.founder.is_none_or(|it| it == candidate)
+            && request
+                .last_log_id
+                .is_none_or(|last| last.index <= self.start);
         self.fall_behind_if(raft, !founding).await
     }
 
@@ -136,6 +155,8 @@ impl CatchUp {
         raft: &Raft,
         request: &AppendEntriesRequest<Types>,
     ) -> io::Result<()> {
+        let has_history =
+            |last: Option<&LogId>| last.is_some_and(|it| it.index >= self.start + HISTORY_BEGINS);
         let history = has_history(request.leader_commit.as_ref())
             || has_history(request.prev_log_id.as_ref())
             || has_history(request.entries.last().map(|entry| &entry.log_id));
@@ -196,8 +217,4 @@ impl CatchUp {
         }
         Ok(())
     }
-}
-
-fn has_history(last: Option<&LogId>) -> bool {
-    last.is_some_and(|last| last.index >= HISTORY_BEGINS)
 }

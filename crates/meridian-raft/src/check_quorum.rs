@@ -3,73 +3,78 @@
 //! An openraft leader never steps down by itself, and a follower that still gets its appends votes
 //! for nobody else. So a leader that can send but not receive would block a healthy majority.
 //!
-//! When acknowledgements stop, the leader probes its peers with a message that renews no lease. If
+//! When acknowledgements or commits stop, the leader probes its peers, which renews no lease. If
 //! no quorum can take its entries, it sends none until one can. It keeps its role meanwhile: that
 //! needs no disk, and a node that lost its disk can recover only from a leader.
 //!
 //! Safety does not depend on this: to Raft, the appends are lost messages.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use futures::future::{join, join_all};
+use futures::future::join;
+use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver as _;
+use tokio::time::Instant;
 
 use crate::node::Raft;
-use crate::record::{decode_versioned, encode_versioned};
+use crate::probe::{Prober, is_quorum};
 use crate::runtime::watch;
-use crate::types::Vote;
-use crate::wire::kind;
-use crate::writer::Writer;
-use crate::{NodeId, ROUND_TRIP_MAX, Status, Transport};
+use crate::types::{LogId, Types, Vote};
+use crate::{MemberState, NodeId, ROUND_TRIP_MAX, Status};
 
-/// Set while this node leads without a quorum.
+/// What the last check found, if this node leads and makes no progress.
 #[derive(Clone, Default)]
-pub(crate) struct QuorumState(Arc<Mutex<Option<QuorumLoss>>>);
+pub(crate) struct QuorumState(Arc<Mutex<Option<Stall>>>);
 
-#[derive(PartialEq)]
-struct QuorumLoss {
+struct Stall {
     /// It says nothing about a later term.
     vote: Vote,
+    committed: Option<LogId>,
+    since: Instant,
+    /// `None` if a quorum can take entries, and is only slow.
+    loss: Option<QuorumLoss>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct QuorumLoss {
     /// Set if not even a quorum responds.
-    unreachable: Vec<NodeId>,
+    pub(crate) unreachable: Vec<NodeId>,
     /// Whether the other nodes might do better without this leader.
-    stops_appends: bool,
+    pub(crate) stops_appends: bool,
+    pub(crate) waits_for_disk_space: bool,
 }
 
 impl QuorumState {
-    pub(crate) fn stops_appends_of(&self, vote: &Vote) -> bool {
-        let loss = self.lock();
-        loss.as_ref()
-            .is_some_and(|it| it.vote == *vote && it.stops_appends)
+    /// The default unless the leader of this vote lacks a quorum.
+    pub(crate) fn loss(&self, vote: &Vote) -> QuorumLoss {
+        let stall = self.lock();
+        let stall = stall.as_ref().filter(|it| it.vote == *vote);
+        stall.and_then(|it| it.loss.clone()).unwrap_or_default()
     }
 
-    /// See [`Status::unreachable`].
-    pub(crate) fn unreachable(&self, vote: &Vote) -> Vec<NodeId> {
-        let loss = self.lock();
-        let loss = loss.as_ref().filter(|it| it.vote == *vote);
-        loss.map(|it| it.unreachable.clone()).unwrap_or_default()
+    /// Since when this leader has entries to commit, and has committed none.
+    pub(crate) fn stalled_since(&self, now: &RaftMetrics<Types>) -> Option<Instant> {
+        let stall = self.lock();
+        let stall = stall.as_ref().filter(|_| has_uncommitted(now))?;
+        (stall.vote == now.vote && stall.committed == now.local_committed).then_some(stall.since)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Option<QuorumLoss>> {
+    fn lock(&self) -> MutexGuard<'_, Option<Stall>> {
         self.0.lock().expect("no holder of this lock panics")
     }
 }
 
 pub(crate) struct CheckQuorum {
-    pub(crate) node_id: NodeId,
     pub(crate) raft: Raft,
-    pub(crate) transport: Arc<dyn Transport>,
-    pub(crate) writer: Writer,
+    pub(crate) prober: Prober,
     pub(crate) state: QuorumState,
     /// Changes with the term and the leader.
     pub(crate) leader: watch::Receiver<Status>,
     /// False while the group is quiescent.
     pub(crate) timers_run: watch::Receiver<bool>,
     pub(crate) heartbeat: Duration,
-    /// Of one message.
-    pub(crate) timeout: Duration,
 }
 
 impl CheckQuorum {
@@ -93,86 +98,66 @@ impl CheckQuorum {
     }
 
     async fn check(&self) {
-        let acknowledgements = || {
-            let metrics = self.raft.metrics();
-            metrics
-                .borrow_watched()
-                .heartbeat
-                .clone()
-                .unwrap_or_default()
-        };
+        let metrics = || self.raft.metrics().borrow_watched().clone();
+        let mut interval = self.prober.timeout;
         while self.until_active().await {
-            let before = acknowledgements();
-            let has_quorum = self.state.lock().is_none();
-            tokio::time::sleep(if has_quorum {
-                self.timeout
-            } else {
-                self.heartbeat
-            })
-            .await;
-            let after = acknowledgements();
-            let metrics = self.raft.metrics().borrow_watched().clone();
-            let voters = metrics.membership_config.membership().get_joint_config();
-            let is_acknowledged = is_quorum(voters, |node| match node == self.node_id {
-                true => !self.writer.is_full(),
-                false => before.get(&node) != after.get(&node),
-            });
-            let is_active = metrics.state.is_leader() && *self.timers_run.borrow();
-            let loss = match is_active && !is_acknowledged {
-                true => self.probe(metrics.vote, voters).await,
-                false => None,
-            };
-            let mut state = self.state.lock();
-            if let Some(new) = loss
-                .as_ref()
-                .filter(|it| *state != loss && !it.unreachable.is_empty())
-            {
-                warn_of_unreachable(self.node_id, &new.unreachable);
+            let (began, before) = (Instant::now(), metrics());
+            tokio::time::sleep(interval).await;
+            let after = metrics();
+            interval = self.prober.timeout;
+            let is_active = after.state.is_leader() && *self.timers_run.borrow();
+            if !is_active || makes_progress(&before, &after) {
+                *self.state.lock() = None;
+                continue;
             }
-            *state = loss;
+            let loss = self.probe(voters(&after)).await;
+            if let Some(QuorumLoss { unreachable, .. }) = &loss {
+                interval = self.heartbeat;
+                let is_new = *unreachable != self.state.loss(&after.vote).unreachable;
+                if is_new && !unreachable.is_empty() {
+                    warn_of_unreachable(after.id, unreachable);
+                }
+            }
+            let since = self.state.stalled_since(&after).unwrap_or(began);
+            *self.state.lock() = Some(Stall {
+                vote: after.vote,
+                committed: after.local_committed,
+                since,
+                loss,
+            });
         }
     }
 
-    /// `None` if a quorum can take entries, and its disks are only slow.
-    async fn probe(&self, vote: Vote, voters: &[BTreeSet<NodeId>]) -> Option<QuorumLoss> {
-        let nodes: BTreeSet<NodeId> = voters.iter().flatten().copied().collect();
-        let probes = nodes.iter().map(|node| self.can_append(*node));
-        let can_append: BTreeMap<_, _> =
-            nodes.iter().copied().zip(join_all(probes).await).collect();
-        if is_quorum(voters, |node| can_append[&node] == Some(true)) {
-            return None;
-        }
-        let responds = |node| can_append[&node].is_some();
+    async fn probe(&self, voters: &[BTreeSet<NodeId>]) -> Option<QuorumLoss> {
+        let states = self.prober.probe(voters).await.err()?;
+        let responds = |node| states[&node].responds();
+        let quorum_responds = is_quorum(voters, responds);
+        let silent = states.keys().copied().filter(|node| !responds(*node));
+        let might_be_ready = |node| !responds(node) || states[&node] == MemberState::Ready;
         Some(QuorumLoss {
-            vote,
-            unreachable: match is_quorum(voters, responds) {
-                true => Vec::new(),
-                false => nodes.into_iter().filter(|node| !responds(*node)).collect(),
-            },
-            stops_appends: is_quorum(voters, |node| {
-                node != self.node_id && can_append[&node] != Some(false)
-            }),
+            unreachable: silent.filter(|_| !quorum_responds).collect(),
+            stops_appends: is_quorum(voters, |it| it != self.prober.node_id && might_be_ready(it)),
+            waits_for_disk_space: quorum_responds
+                && states.values().any(|it| *it == MemberState::DiskFull),
         })
-    }
-
-    /// `None` if the node does not respond in time.
-    async fn can_append(&self, node: NodeId) -> Option<bool> {
-        if node == self.node_id {
-            return Some(!self.writer.is_full());
-        }
-        // A link that is barely fast enough for a probe would lose most heartbeats.
-        let (payload, timeout) = (encode_versioned(&()).into(), self.timeout * 15 / 16);
-        let call = self.transport.call(node, kind::PROBE, payload, timeout);
-        let response = tokio::time::timeout(timeout, call).await.ok()?.ok()?;
-        decode_versioned(&response).ok()
     }
 }
 
-/// While the members change, the old and the new voters each need a majority.
-fn is_quorum(voters: &[BTreeSet<NodeId>], counts: impl Fn(NodeId) -> bool) -> bool {
-    let is_majority =
-        |set: &BTreeSet<NodeId>| 2 * set.iter().filter(|it| counts(**it)).count() > set.len();
-    voters.iter().all(is_majority)
+/// Heartbeats alone do not show it, because a node with a full disk acknowledges them too.
+fn makes_progress(before: &RaftMetrics<Types>, after: &RaftMetrics<Types>) -> bool {
+    let acknowledged = |it: &RaftMetrics<Types>, node| *it.heartbeat.as_ref()?.get(&node)?;
+    let responds =
+        |node| node == after.id || acknowledged(before, node) != acknowledged(after, node);
+    let commits = !has_uncommitted(before) || after.local_committed > before.local_committed;
+    commits && is_quorum(voters(after), responds)
+}
+
+fn has_uncommitted(metrics: &RaftMetrics<Types>) -> bool {
+    metrics.last_log_index > metrics.local_committed.map(|it| it.index)
+}
+
+pub(crate) fn voters(metrics: &RaftMetrics<Types>) -> &[BTreeSet<NodeId>] {
+    metrics.membership_config.membership().get_joint_config()
 }
 
 pub(crate) fn warn_of_unreachable(node: NodeId, unreachable: &[NodeId]) {

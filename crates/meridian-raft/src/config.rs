@@ -1,6 +1,7 @@
 //! The configuration of a node.
 
 use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, RandomState};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,6 +54,8 @@ pub struct GroupConfig {
     pub compaction: Compaction,
     /// Faults of the disk. Default: none.
     pub disk_faults: Option<Arc<dyn DiskFaults>>,
+    /// For the [`GroupId`](crate::GroupId), if this node gets to choose it. Default: random.
+    pub random: u64,
 }
 
 impl GroupConfig {
@@ -74,6 +77,7 @@ impl GroupConfig {
             fsync: Fsync::Durable,
             compaction: Compaction::default(),
             disk_faults: None,
+            random: RandomState::new().hash_one(node_id),
         }
     }
 

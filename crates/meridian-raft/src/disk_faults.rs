@@ -18,6 +18,14 @@ pub trait DiskFaults: Send + Sync {
     /// # Errors
     /// The disk's: the node ends.
     fn before_sync(&self) -> io::Result<()>;
+
+    /// For health checks. It must not block.
+    ///
+    /// # Errors
+    /// What a write would fail with. `TimedOut` if it would take too long.
+    fn check(&self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 impl fmt::Debug for dyn DiskFaults {
@@ -41,5 +49,9 @@ impl Engine for FaultyEngine {
     fn sync(&mut self) -> io::Result<()> {
         self.faults.before_sync()?;
         self.engine.sync()
+    }
+
+    fn allocated_bytes(&self) -> u64 {
+        self.engine.allocated_bytes()
     }
 }

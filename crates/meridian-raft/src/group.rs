@@ -9,17 +9,22 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use openraft::ReadPolicy;
+use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, ForwardReason, LinearizableReadError, RaftError};
 use openraft::raft::ClientWriteResponse;
 
+use crate::check_quorum::voters;
+use crate::envelope::Envelope;
 use crate::machine::AnyOutcome;
 use crate::node::Node;
 use crate::runtime::watch;
 use crate::types::{Data, Types};
 use crate::{
-    GroupConfig, HandleError, Machine, NodeId, ProposeError, ReadError, Status, TransferError,
-    Transport,
+    GroupConfig, HandleError, Machine, NoQuorum, NodeId, ProposeError, ReadError, Status,
+    TransferError, Transport,
 };
+
+const DISK_SPACE_POLL: Duration = Duration::from_millis(50);
 
 /// A running node of a group. Clones are cheap and name the same node; it runs until
 /// [`stop`](Node::stop), not until the last clone is dropped. All that does not depend on what the
@@ -103,7 +108,14 @@ impl Node {
             if self.is_stopping() {
                 return Err(ProposeError::Stopped);
             }
-            let mut written = self.raft.client_write(Data(entry.clone())).await;
+            // More entries would fill the writer's queue, which blocks the core and so all reads.
+            while self.waits_for_disk_space() && !self.is_stopping() {
+                tokio::time::sleep(DISK_SPACE_POLL).await;
+            }
+            if self.is_excluded() {
+                return Err(ProposeError::NotLeader { leader: None });
+            }
+            let mut written = self.raft.client_write(Data::Machine(entry.clone())).await;
             if is_unconfirmed(&written) {
                 // A leader just elected, or one that a busy machine kept from its heartbeats:
                 // nothing was appended, and a majority may confirm it within moments.
@@ -112,7 +124,7 @@ impl Node {
                     ReadError::NoQuorum(_) => ProposeError::NotLeader { leader: None },
                     ReadError::Stopped => ProposeError::Stopped,
                 })?;
-                written = self.raft.client_write(Data(entry)).await;
+                written = self.raft.client_write(Data::Machine(entry)).await;
             }
             let response = written.map_err(|error| match error {
                 RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
@@ -126,11 +138,51 @@ impl Node {
         })
     }
 
+    fn waits_for_disk_space(&self) -> bool {
+        let vote = self.inbox.log.vote();
+        vote.is_some_and(|it| self.sources.quorum.loss(&it).waits_for_disk_space)
+    }
+
+    fn is_excluded(&self) -> bool {
+        !self.inbox.identity.excluded_by().is_empty()
+    }
+
+    /// Names this node's group in a request to a peer that is not a Raft message.
+    pub fn group_tag(&self) -> Bytes {
+        self.inbox.identity.envelope().wrap(Bytes::new())
+    }
+
+    /// Whether a peer's [`group_tag`](Node::group_tag) names this node's group.
+    pub fn is_same_group(&self, tag: &Bytes) -> bool {
+        Envelope::split(tag).is_ok_and(|(it, _)| self.inbox.identity.accepts(it))
+    }
+
+    /// Checks that this node reaches a majority of voters that can take entries. It writes nothing.
+    pub fn probe_quorum(&self) -> BoxFuture<'_, Result<(), NoQuorum>> {
+        Box::pin(async move {
+            let mut voters = voters(&self.raft.metrics().borrow_watched()).to_vec();
+            if voters.is_empty() {
+                voters.push(self.inbox.router.configured().clone());
+            }
+            self.inbox.prober.probe(&voters).await
+        })
+    }
+
+    /// For how long this leader has had entries to commit, and has committed none.
+    pub fn commit_stall(&self) -> Duration {
+        let metrics = self.raft.metrics();
+        let since = self.sources.quorum.stalled_since(&metrics.borrow_watched());
+        since.map_or(Duration::ZERO, |it| it.elapsed())
+    }
+
     /// Confirms with a majority that this node still leads. A machine that has applied the
     /// returned index has seen every write answered before this call began; wait for it with
     /// [`wait_applied`](Node::wait_applied).
     pub fn read_index(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
         Box::pin(async move {
+            if self.is_excluded() {
+                return Err(ReadError::NotLeader { leader: None });
+            }
             let confirmed = self.raft.get_read_linearizer(ReadPolicy::ReadIndex);
             match confirmed.await {
                 Ok(confirmed) => Ok(confirmed.read_log_id().index()),

@@ -12,7 +12,7 @@ use crate::record::{Ballot, Covers, Position, Record, corrupt, decode, decode_ve
 use crate::snapshot::encode_snapshot;
 use crate::snapshots::Snapshots;
 use crate::storage::LOG;
-use crate::types::{LogId, Payload};
+use crate::types::{Data, LogId, Payload};
 use crate::{Fsync, NodeId};
 
 /// Entries in one frame of the new log.
@@ -76,8 +76,10 @@ impl Import {
         for bytes in &self.entries {
             let entry = decode::<Record>(bytes)?.into_entry()?;
             let index = entry.log_id.index;
-            if let (Payload::Normal(data), true) = (&entry.payload, Some(index) > covered) {
-                tail.insert(index, data.0.clone());
+            if let (Payload::Normal(Data::Machine(data)), true) =
+                (&entry.payload, Some(index) > covered)
+            {
+                tail.insert(index, data.clone());
             }
             if purged.is_none_or(|purged| index > purged.index) {
                 entries.push(entry);

@@ -1,11 +1,12 @@
 //! Answers the messages of the other nodes.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::RaftError;
-use openraft::raft::{VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use openraft::storage::Snapshot;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -14,12 +15,15 @@ use tokio::sync::Mutex;
 
 use crate::catch_up::CatchUp;
 use crate::engine::Change;
+use crate::envelope::Envelope;
+use crate::identity::Identity;
 use crate::log_store::Log;
 use crate::node::Raft;
+use crate::probe::Prober;
 use crate::record::{decode_versioned, encode_versioned};
 use crate::recovery::Recovery;
 use crate::router::Router;
-use crate::runtime::blocking;
+use crate::runtime::{blocking, watch};
 use crate::snapshot::{EncodedSnapshot, Image};
 use crate::types::{LogId, Types, Vote};
 use crate::wire::{
@@ -27,11 +31,14 @@ use crate::wire::{
     kind,
 };
 use crate::writer::{Waiter, Writer};
-use crate::{HandleError, NodeId};
+use crate::{GroupId, HandleError, NodeId};
 
 /// How far the term of a message may be ahead of this node's. There is no term after the last one,
 /// so whoever made a group believe in it would leave it without a leader for ever.
 const TERMS_AHEAD_MAX: u64 = 1 << 32;
+
+/// How long the response to a heartbeat waits for earlier entries to reach the disk.
+const HEARTBEAT_DISK_WAIT: Duration = Duration::from_millis(20);
 
 pub(crate) struct Inbox {
     pub(crate) node_id: NodeId,
@@ -41,6 +48,9 @@ pub(crate) struct Inbox {
     pub(crate) catch_up: Arc<CatchUp>,
     pub(crate) recovery: Arc<Recovery>,
     pub(crate) router: Arc<Router>,
+    pub(crate) identity: Arc<Identity>,
+    pub(crate) prober: Prober,
+    pub(crate) applied: watch::Receiver<u64>,
     /// The snapshot coming in; a leader sends one at a time.
     pub(crate) upload: Mutex<Option<Upload>>,
 }
@@ -53,13 +63,30 @@ pub(crate) struct Upload {
 }
 
 impl Inbox {
-    /// Answers one message.
-    pub(crate) async fn handle(&self, kind: u32, payload: Bytes) -> Result<Bytes, HandleError> {
+    /// Answers one message. A node of another group gets only the envelope, which tells it so.
+    pub(crate) async fn handle(&self, kind: u32, message: Bytes) -> Result<Bytes, HandleError> {
+        let (envelope, payload) = Envelope::split(&message).map_err(malformed)?;
+        let mut response = Bytes::new();
+        if self.identity.accepts(envelope) {
+            response = self.dispatch(kind, payload, envelope.group).await?;
+        } else if kind != kind::MEMBERS {
+            self.identity.note_claim(envelope);
+        }
+        Ok(self.identity.envelope().wrap(response))
+    }
+
+    async fn dispatch(
+        &self,
+        kind: u32,
+        payload: Bytes,
+        group: Option<GroupId>,
+    ) -> Result<Bytes, HandleError> {
         match kind {
-            kind::APPEND => answer(self.append(question(&payload)?).await?),
+            kind::APPEND => answer(self.append(question(&payload)?, group).await?),
+            kind::HEARTBEAT => answer(self.heartbeat(question(&payload)?, group).await?),
             kind::VOTE => answer(self.vote(question(&payload)?, false).await?),
             kind::PRE_VOTE => answer(self.vote(question(&payload)?, true).await?),
-            kind::SNAPSHOT => answer(self.piece(question(&payload)?).await?),
+            kind::SNAPSHOT => answer(self.piece(question(&payload)?, group).await?),
             kind::TRANSFER => answer(self.transfer(question(&payload)?).await?),
             kind::MEMBERS => answer(self.introduce(question(&payload)?)),
             kind::RECOVERY => {
@@ -68,29 +95,73 @@ impl Inbox {
             }
             kind::PROBE => {
                 question::<()>(&payload)?;
-                answer(!self.writer.is_full() && !self.catch_up.is_behind())
+                answer(self.prober.own_state())
             }
             _ => Err(HandleError::Malformed(format!("unknown kind {kind}"))),
         }
     }
 
-    async fn append(&self, append: Append) -> Result<Appended, HandleError> {
+    async fn append(
+        &self,
+        append: Append,
+        group: Option<GroupId>,
+    ) -> Result<Appended, HandleError> {
+        let request = self.check_append(append, group).await?;
+        let response = self.raft.append_entries(request).await.map_err(ended)?;
+        Ok(response.into())
+    }
+
+    /// openraft responds only once all earlier entries are durable, so a full disk would stop reads.
+    /// They need only to know that this node has accepted no later leader, and a vote is saved
+    /// before anybody hears of it.
+    async fn heartbeat(
+        &self,
+        append: Append,
+        group: Option<GroupId>,
+    ) -> Result<Appended, HandleError> {
+        let request = self.check_append(append, group).await?;
+        let leader = request.vote;
+        let follows = async {
+            tokio::time::sleep(HEARTBEAT_DISK_WAIT).await;
+            self.own_vote() == leader
+        };
+        tokio::select! {
+            biased;
+            response = self.raft.append_entries(request) => Ok(response.map_err(ended)?.into()),
+            true = follows => Ok(Appended::All),
+        }
+    }
+
+    async fn check_append(
+        &self,
+        append: Append,
+        group: Option<GroupId>,
+    ) -> Result<AppendEntriesRequest<Types>, HandleError> {
         let request = append.into_request().map_err(malformed)?;
         self.check_term(&request.vote)?;
         self.catch_up
             .on_append(&self.raft, &request)
             .await
             .map_err(failed)?;
-        self.admit(request.vote).await?;
+        self.admit(request.vote, group).await?;
         let sent = request.entries.iter().map(|entry| entry.log_id);
         self.compare(request.vote, request.prev_log_id.into_iter().chain(sent))
             .await?;
-        let response = self.raft.append_entries(request).await.map_err(ended)?;
-        Ok(response.into())
+        Ok(request)
     }
 
     /// A node that has lost its disk refuses every leader until it knows which one is the newest.
-    async fn admit(&self, leader: Vote) -> Result<(), HandleError> {
+    async fn admit(&self, leader: Vote, group: Option<GroupId>) -> Result<(), HandleError> {
+        // First, so that only the members of the leader's group are believed below.
+        let is_same_group = match group {
+            Some(group) => self.identity.adopt(group).await.map_err(failed)?,
+            None => false,
+        };
+        if !is_same_group {
+            return Err(HandleError::Failed(
+                "the leader is not of this node's group".to_owned(),
+            ));
+        }
         if self.catch_up.is_asking()
             && let Some(standpoint) = self.recovery.ask(leader.leader_id.node_id).await
         {
@@ -181,7 +252,11 @@ impl Inbox {
         Ok(response.into())
     }
 
-    async fn piece(&self, piece: Piece) -> Result<PieceWanted, HandleError> {
+    async fn piece(
+        &self,
+        piece: Piece,
+        group: Option<GroupId>,
+    ) -> Result<PieceWanted, HandleError> {
         let leader = Vote::from(piece.leader);
         self.check_term(&leader)?;
         let own = self.own_vote();
@@ -194,7 +269,7 @@ impl Inbox {
             .on_snapshot(&self.raft)
             .await
             .map_err(failed)?;
-        self.admit(leader).await?;
+        self.admit(leader, group).await?;
         let (offset, complete) = self.receive(leader, piece).await;
         let mut ballot = leader.into();
         if let Some(spelt) = complete {
@@ -235,12 +310,23 @@ impl Inbox {
         let spelt = spelt.await.map_err(failed)?;
         self.compare(leader, spelt.meta.last_log_id.into_iter())
             .await?;
+        let last = spelt.meta.last_log_id.map_or(0, |it| it.index);
         let snapshot = Snapshot {
             meta: spelt.meta.clone(),
             snapshot: Image::Received(spelt),
         };
         let installed = self.raft.install_full_snapshot(leader, snapshot).await;
         let response = installed.map_err(|_| HandleError::Stopped)?;
+        if response.vote == leader {
+            // openraft ignores a snapshot of entries that it knows to be committed, and responds
+            // at once. The leader takes that to mean that they are on this node's disk.
+            let mut applied = self.applied.clone();
+            let is_applied = applied.wait_for(|it| *it >= last).await.is_ok();
+            if !is_applied {
+                return Err(HandleError::Stopped);
+            }
+            self.writer.flush().await.map_err(failed)?;
+        }
         Ok(response.vote)
     }
 

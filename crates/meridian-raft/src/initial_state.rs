@@ -5,6 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use crate::engine::disk::DiskEngine;
 use crate::engine::{Change, Engine as _};
@@ -12,20 +13,20 @@ use crate::snapshot::Snapshot;
 use crate::snapshots::Snapshots;
 use crate::storage::LOG;
 use crate::types::{LeaderId, LogId, Membership, SnapshotMeta, StoredMembership, Vote};
-use crate::{GroupConfig, Memory, State};
+use crate::{GroupConfig, GroupId, Memory, State};
 
 /// The index that the snapshot covers. From this index on, `catch_up.rs` takes a log for one that
 /// has content.
-const COVERS: u64 = 2;
+pub(crate) const COVERS: u64 = 2;
 
 impl GroupConfig {
     /// Discards everything that this node has stored, and stores `state` instead. Do this for every
-    /// member, with the same state, while none of them runs. Blocks on the disk.
+    /// member, with the same state and ID, while none of them runs. Blocks on the disk.
     ///
     /// # Errors
     /// The directory cannot be written. It may be incomplete then: repeat the call before the node
     /// starts.
-    pub fn replace_storage(&mut self, state: impl State) -> io::Result<()> {
+    pub fn replace_storage(&mut self, state: impl State, id: GroupId) -> io::Result<()> {
         let leader_id = LeaderId {
             term: 1,
             node_id: self.founder().unwrap_or(self.node_id),
@@ -42,8 +43,13 @@ impl GroupConfig {
             },
             state: Arc::new(state),
         };
+        let term = match id.is_newly_restored() {
+            true => term_of_restore(),
+            false => leader_id.term,
+        };
         let log = [
-            Change::Vote(Vote::new(leader_id.term, leader_id.node_id)),
+            Change::Group(id),
+            Change::Vote(Vote::new(term, leader_id.node_id)),
             Change::Committed(Some(last)),
             Change::Purge(last),
         ];
@@ -64,4 +70,13 @@ impl GroupConfig {
         engine.write(&log)?;
         engine.sync()
     }
+}
+
+/// Until a restored group has its nonce, it accepts a node from an earlier restore of the same file.
+/// Their entries must not have equal terms, or they would be taken for the same. So the terms start
+/// at the number of seconds since 2026, which grows faster than a group holds elections.
+fn term_of_restore() -> u64 {
+    const START_OF_2026_S: u64 = 1_767_225_600;
+    let now_s = UNIX_EPOCH.elapsed().map_or(0, |it| it.as_secs());
+    now_s.saturating_sub(START_OF_2026_S).max(1)
 }

@@ -29,7 +29,7 @@ use crate::check_quorum::QuorumState;
 use crate::record::{decode_versioned, encode_versioned};
 use crate::runtime::blocking;
 use crate::snapshot::Image;
-use crate::types::{Types, Vote};
+use crate::types::{Address, Types, Vote};
 use crate::wire::{
     Append, Appended, Candidacy, Piece, PieceWanted, Transfer, Transferred, Voted, kind,
 };
@@ -69,6 +69,14 @@ impl RaftNetworkFactory<Types> for Peers {
             append_timeout: self.append_timeout,
             uploads: Arc::clone(&self.uploads),
             quorum: self.quorum.clone(),
+            append_kind: kind::APPEND,
+        }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: NodeId, address: &Address) -> Peer {
+        Peer {
+            append_kind: kind::HEARTBEAT,
+            ..self.new_client(target, address).await
         }
     }
 }
@@ -81,11 +89,12 @@ pub(crate) struct Peer {
     append_timeout: Duration,
     uploads: Arc<AtomicU64>,
     quorum: QuorumState,
+    append_kind: u32,
 }
 
 impl Peer {
     fn check_quorum(&self, vote: &Vote) -> Result<(), RPCError<Types>> {
-        match self.quorum.stops_appends_of(vote) {
+        match self.quorum.loss(vote).stops_appends {
             true => Err(Unreachable::new(&io::Error::other("this leader has no quorum")).into()),
             false => Ok(()),
         }
@@ -195,7 +204,7 @@ impl RaftNetworkV2<Types> for Peer {
         let append = Append::from(&request);
         let appended: Appended = self
             .call(
-                kind::APPEND,
+                self.append_kind,
                 RPCTypes::AppendEntries,
                 &append,
                 self.append_timeout,

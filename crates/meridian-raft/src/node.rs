@@ -21,14 +21,17 @@ use tokio::task::JoinHandle;
 use crate::catch_up::CatchUp;
 use crate::check_quorum::{CheckQuorum, QuorumState};
 use crate::compaction::{shorten_log, take_snapshots};
+use crate::disk_check::DiskCheck;
 use crate::engine::disk::Life;
 use crate::engine::{Change, Stored};
 use crate::failure::Failure;
 use crate::founding::found;
+use crate::identity::Identity;
 use crate::inbox::Inbox;
 use crate::log_store::{Log, LogStore};
 use crate::machine::AnyMachine;
 use crate::network::Peers;
+use crate::probe::Prober;
 use crate::quiescence::TimerSwitch;
 use crate::recovery::Recovery;
 use crate::router::Router;
@@ -64,7 +67,7 @@ pub struct Node {
     pub(crate) applied: watch::Receiver<u64>,
     pub(crate) status: watch::Receiver<Status>,
     leader: watch::Receiver<Status>,
-    sources: StatusSources,
+    pub(crate) sources: StatusSources,
     snapshots: Arc<Snapshots>,
     /// Where the state is saved, in which tree, and for which log.
     state_store: Option<(StateStore, String, Life)>,
@@ -107,6 +110,7 @@ impl Node {
             ended,
         } = opening.await?;
         stored.forget_unsent_vote(config.node_id);
+        let group = stored.group.take();
         let joins = config.joins && stored == Stored::default();
         if joins {
             writer.write_durably(Change::CatchingUp(true)).await?;
@@ -120,6 +124,8 @@ impl Node {
             snapshots.keep(Arc::clone(start));
         }
 
+        let identity = Identity::new(config.node_id, group, log.clone(), writer.clone());
+        let identity = Arc::new(identity);
         let (applied_sender, applied) = watch::channel(0);
         let (due_sender, due) = watch::channel(false);
         let state_machine = StateMachine::new(
@@ -128,8 +134,9 @@ impl Node {
             Arc::clone(&snapshots),
             config.compaction,
             due_sender,
+            Arc::clone(&identity),
         );
-        let router = Arc::new(Router::new(&config, transport));
+        let router = Arc::new(Router::new(&config, transport, Arc::clone(&identity)));
         let transport: Arc<dyn Transport> = router.clone();
         let recovery = Arc::new(Recovery {
             node_id: config.node_id,
@@ -167,9 +174,21 @@ impl Node {
             }
         };
 
-        let catch_up = CatchUp::new(&config, &log, writer.clone(), behind);
+        let catch_up = CatchUp::new(&config, &log, writer.clone(), behind, group);
         let catch_up = Arc::new(catch_up);
+        let prober = Prober {
+            node_id: config.node_id,
+            transport,
+            disk: DiskCheck {
+                writer: writer.clone(),
+                directory: config.directory.clone(),
+                faults: config.disk_faults.clone(),
+            },
+            catch_up: Arc::clone(&catch_up),
+            timeout: config.election_timeout_min,
+        };
         let sources = StatusSources {
+            identity: Arc::clone(&identity),
             quorum: quorum.clone(),
             log: log.clone(),
             writer,
@@ -187,6 +206,9 @@ impl Node {
                 catch_up: Arc::clone(&catch_up),
                 recovery: Arc::clone(&recovery),
                 router: Arc::clone(&router),
+                identity: Arc::clone(&identity),
+                prober: prober.clone(),
+                applied: applied.clone(),
                 upload: tokio::sync::Mutex::default(),
             },
             raft: raft.clone(),
@@ -211,8 +233,10 @@ impl Node {
         node.spawn(Arc::clone(&router).follow_log(raft.clone()));
         node.spawn(router.ask_peers());
         if node.founds(&config).await? {
+            identity.create(&config).await?;
             node.spawn(found(raft.clone(), recovery, config.clone()));
         }
+        node.spawn(identity.agree_on_nonce(raft.clone(), node.leader_watch(), config.random));
         node.spawn(watch_status(
             raft.clone(),
             Arc::clone(&node.catch_up),
@@ -237,15 +261,12 @@ impl Node {
         }
         let timers_run = watch::Sender::new(true);
         let check_quorum = CheckQuorum {
-            node_id: config.node_id,
             raft: raft.clone(),
-            transport,
-            writer: node.sources.writer.clone(),
+            prober,
             state: quorum,
             leader: node.leader_watch(),
             timers_run: timers_run.subscribe(),
             heartbeat: config.heartbeat,
-            timeout: config.election_timeout_min,
         };
         node.spawn(check_quorum.run());
         if let Some(quiescence) = config.quiescence {
@@ -291,7 +312,8 @@ impl Node {
         self.leader.clone()
     }
 
-    pub(crate) fn is_stopping(&self) -> bool {
+    /// Whether [`stop`](Node::stop) has been called.
+    pub fn is_stopping(&self) -> bool {
         self.stopping.load(Ordering::Acquire)
     }
 

@@ -15,6 +15,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::GroupId;
 use crate::types::{
     Address, Data, Entry, LeaderId, LogId, Membership, Payload, SnapshotMeta, StoredMembership,
     Vote,
@@ -52,6 +53,7 @@ enum Body {
     Data(Bytes),
     MembersV1(MembersV1),
     MembersV3(MembersV3),
+    GroupV4(GroupId),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -200,7 +202,8 @@ impl From<&Entry> for Record {
             position: entry.log_id.into(),
             body: match &entry.payload {
                 Payload::Blank => Body::Blank,
-                Payload::Normal(data) => Body::Data(data.0.clone()),
+                Payload::Normal(Data::Machine(bytes)) => Body::Data(bytes.clone()),
+                Payload::Normal(Data::Group(id)) => Body::GroupV4(*id),
                 Payload::Membership(membership) => match MembersV3::from(membership) {
                     members if members.addresses.is_empty() => Body::MembersV1(members.members),
                     members => Body::MembersV3(members),
@@ -217,7 +220,8 @@ impl Record {
             log_id: self.position.into(),
             payload: match self.body {
                 Body::Blank => Payload::Blank,
-                Body::Data(bytes) => Payload::Normal(Data(bytes)),
+                Body::Data(bytes) => Payload::Normal(Data::Machine(bytes)),
+                Body::GroupV4(id) => Payload::Normal(Data::Group(id)),
                 Body::MembersV1(members) => {
                     Payload::Membership(MembersV3::from(members).into_membership()?)
                 }
@@ -335,7 +339,7 @@ pub(crate) mod tests {
     pub(crate) fn data(index: u64, bytes: impl Into<Bytes>) -> Entry {
         Entry {
             log_id: id(1, 1, index),
-            payload: Payload::Normal(Data(bytes.into())),
+            payload: Payload::Normal(Data::Machine(bytes.into())),
         }
     }
 

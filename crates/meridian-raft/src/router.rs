@@ -16,6 +16,8 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::check_quorum::warn_of_unreachable;
+use crate::envelope::EnvelopeTransport;
+use crate::identity::Identity;
 use crate::inbox::Inbox;
 use crate::node::Raft;
 use crate::record::{LoggedMembers, decode_versioned, encode_versioned};
@@ -29,7 +31,7 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) struct Router {
     node_id: NodeId,
-    transport: Arc<dyn Transport>,
+    transport: EnvelopeTransport,
     /// Whom to ask while no members are known.
     configured: BTreeSet<NodeId>,
     /// How long a peer may take to answer.
@@ -82,10 +84,14 @@ impl Known {
 }
 
 impl Router {
-    pub(crate) fn new(config: &GroupConfig, transport: Arc<dyn Transport>) -> Self {
+    pub(crate) fn new(
+        config: &GroupConfig,
+        inner: Arc<dyn Transport>,
+        identity: Arc<Identity>,
+    ) -> Self {
         Self {
             node_id: config.node_id,
-            transport,
+            transport: EnvelopeTransport { inner, identity },
             configured: config.members.clone(),
             timeout: config.election_timeout_min,
             known: Mutex::default(),
@@ -96,6 +102,10 @@ impl Router {
 
     pub(crate) fn members(&self) -> Members {
         self.watch().borrow().clone()
+    }
+
+    pub(crate) fn configured(&self) -> &BTreeSet<NodeId> {
+        &self.configured
     }
 
     pub(crate) fn watch(&self) -> watch::Receiver<Members> {
@@ -110,11 +120,16 @@ impl Router {
         let mut known = self.known();
         change(&mut known);
         let newest = Members::of(known.newest());
+        self.transport.identity.set_voters(&newest.voters);
         self.members.send_if_modified(|members| {
-            let (before, now) = (&members.addresses, &newest.addresses);
+            // The first change of members logs all configured addresses, which moves no node.
+            let address = |members: &Members, node: NodeId| {
+                let logged = members.addresses.get(&node).cloned();
+                logged.or_else(|| self.configured_address(node))
+            };
             known
                 .verified
-                .retain(|node, _| before.get(node) == now.get(node));
+                .retain(|node, _| address(members, *node) == address(&newest, *node));
             let is_news = *members != newest;
             *members = newest;
             is_news
@@ -261,9 +276,10 @@ impl Transport for Router {
             let is_there = match (&answer, kind) {
                 // A node with an empty disk refuses the log until it has asked the members, and its
                 // configuration may list none of them.
-                (Err(TransportError::Refused(_)), kind::APPEND | kind::SNAPSHOT) => {
-                    self.tell(target, &address).await
-                }
+                (
+                    Err(TransportError::Refused(_)),
+                    kind::APPEND | kind::HEARTBEAT | kind::SNAPSHOT,
+                ) => self.tell(target, &address).await,
                 (answer, _) => answer.is_ok(),
             };
             if !is_there {

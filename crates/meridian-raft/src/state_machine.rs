@@ -9,11 +9,14 @@ use openraft::OptionalSend;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 
 use crate::Compaction;
+use crate::identity::Identity;
 use crate::machine::AnyMachine;
 use crate::runtime::{blocking, watch};
 use crate::snapshot::{Image, Snapshot};
 use crate::snapshots::Snapshots;
-use crate::types::{LogId, Payload, Reply, SnapshotMeta, StoredMembership, Types, entry_bytes};
+use crate::types::{
+    Data, LogId, Payload, Reply, SnapshotMeta, StoredMembership, Types, entry_bytes,
+};
 
 /// Entries handed to the machine at once, at most: proposers of the first are not kept waiting
 /// for a long catch-up.
@@ -34,6 +37,7 @@ pub(crate) struct StateMachine {
     /// Whether a snapshot is due. Stays so until one is begun: openraft drops a
     /// request that comes while it builds the one before.
     due: watch::Sender<bool>,
+    identity: Arc<Identity>,
 }
 
 #[derive(Default)]
@@ -51,6 +55,7 @@ impl StateMachine {
         snapshots: Arc<Snapshots>,
         compaction: Compaction,
         due: watch::Sender<bool>,
+        identity: Arc<Identity>,
     ) -> Self {
         let start = snapshots.newest().borrow().clone();
         if let Some(start) = &start {
@@ -67,6 +72,7 @@ impl StateMachine {
             compaction,
             since: Since::default(),
             due,
+            identity,
         }
     }
 
@@ -108,9 +114,9 @@ impl StateMachine {
             self.since.bytes += entry_bytes(&entry);
             self.since.entries += 1;
             let ours = match entry.payload {
-                Payload::Blank => false,
-                Payload::Normal(data) => {
-                    entries.push((entry.log_id.index, data.0));
+                Payload::Blank | Payload::Normal(Data::Group(_)) => false,
+                Payload::Normal(Data::Machine(data)) => {
+                    entries.push((entry.log_id.index, data));
                     wanted.push(responder.is_some());
                     true
                 }
@@ -156,6 +162,11 @@ impl RaftStateMachine<Types> for StateMachine {
         let mut chunks = entries.chunks(BATCH_ENTRIES);
         while let Some(chunk) = chunks.next().await {
             let batch = chunk.into_iter().collect::<io::Result<Vec<_>>>()?;
+            for (entry, _) in &batch {
+                if let Payload::Normal(Data::Group(id)) = entry.payload {
+                    self.identity.adopt(id).await?;
+                }
+            }
             self.apply_batch(batch)?;
         }
         self.update_due();

@@ -1,6 +1,6 @@
 //! What a node knows of its group.
 
-use crate::NodeId;
+use crate::{GroupId, NodeId};
 
 /// A node's picture of its group. Indexes count entries of the log from 0, which is always the
 /// initial membership: no entry of the machine has index 0, and 0 also says "nothing yet".
@@ -31,6 +31,11 @@ pub struct Status {
     /// Empty unless this node leads and no majority responds to it. Then the voters that do not. Only
     /// [`Node::status`](crate::Node::status) has the current value.
     pub unreachable: Vec<NodeId>,
+    /// `None` while the node has no data.
+    pub group: Option<GroupId>,
+    /// The nodes of another group that keep this one from serving: they are at least half of its
+    /// voters, or their group is larger and has this node as a member.
+    pub excluded_by: Vec<NodeId>,
     /// Why the node's Raft core or disk has failed for good, if it has. Only a restart helps.
     pub fatal: Option<String>,
 }

@@ -8,6 +8,7 @@ use openraft::async_runtime::watch::WatchReceiver as _;
 use crate::Status;
 use crate::catch_up::CatchUp;
 use crate::check_quorum::QuorumState;
+use crate::identity::Identity;
 use crate::log_store::Log;
 use crate::node::Raft;
 use crate::runtime::watch;
@@ -20,6 +21,7 @@ pub(crate) struct StatusSources {
     pub(crate) log: Log,
     pub(crate) writer: Writer,
     pub(crate) quorum: QuorumState,
+    pub(crate) identity: Arc<Identity>,
     pub(crate) applied: watch::Receiver<u64>,
 }
 
@@ -28,10 +30,13 @@ impl StatusSources {
         let running = metrics.running_state.as_ref();
         // A leader that was removed never hears of its successor.
         let still_leads = |leader: &u64| *leader != metrics.id || metrics.state.is_leader();
+        let excluded_by = self.identity.excluded_by();
         Status {
             node_id: metrics.id,
             term: metrics.current_term,
-            leader: metrics.current_leader.filter(still_leads),
+            leader: metrics
+                .current_leader
+                .filter(|it| still_leads(it) && excluded_by.is_empty()),
             last_log: metrics.last_log_index.unwrap_or(0),
             committed: metrics.local_committed.map_or(0, |id| id.index),
             applied: *self.applied.borrow(),
@@ -40,7 +45,9 @@ impl StatusSources {
             log_bytes: self.log.bytes(),
             syncs: self.writer.syncs(),
             disk_full: self.writer.is_full(),
-            unreachable: self.quorum.unreachable(&metrics.vote),
+            unreachable: self.quorum.loss(&metrics.vote).unreachable,
+            group: self.identity.id(),
+            excluded_by,
             fatal: self
                 .writer
                 .failure()

@@ -11,6 +11,7 @@ use tempfile::TempDir;
 use crate::engine::disk::DiskEngine;
 use crate::engine::memory::MemoryDisk;
 use crate::engine::{Change, Engine, Stored};
+use crate::identity::Identity;
 use crate::log_store::{Log, LogStore};
 use crate::record::tests::id;
 use crate::runtime::watch;
@@ -54,6 +55,7 @@ fn stores(
         Arc::clone(&snapshots),
         Compaction::default(),
         watch::Sender::new(false),
+        Arc::new(Identity::new(1, None, log.clone(), writer.clone())),
     );
     Ok((LogStore::new(log, snapshots, writer), machine))
 }

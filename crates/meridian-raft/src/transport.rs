@@ -55,4 +55,7 @@ pub enum TransportError {
     /// The peer answered that it failed to handle the message.
     #[error("rejected by the peer: {0}")]
     Refused(String),
+    /// The peer has another [`GroupId`](crate::GroupId).
+    #[error("it belongs to another Raft group")]
+    OtherGroup,
 }

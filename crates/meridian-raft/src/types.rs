@@ -4,6 +4,7 @@ use std::fmt;
 
 use bytes::Bytes;
 
+use crate::GroupId;
 use crate::machine::AnyOutcome;
 
 openraft::declare_raft_types!(
@@ -28,11 +29,18 @@ pub(crate) type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<Type
 
 /// What was proposed. Prints only its length: entries may be long and are nobody's business.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Data(pub(crate) Bytes);
+pub(crate) enum Data {
+    Machine(Bytes),
+    /// Completes the ID of a group that was restored or upgraded.
+    Group(GroupId),
+}
 
 impl fmt::Debug for Data {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} bytes", self.0.len())
+        match self {
+            Data::Machine(bytes) => write!(f, "{} bytes", bytes.len()),
+            Data::Group(id) => write!(f, "group {id}"),
+        }
     }
 }
 
@@ -56,7 +64,7 @@ impl fmt::Debug for Reply {
 pub(crate) fn entry_bytes(entry: &Entry) -> u64 {
     const FRAME: u64 = 32;
     match &entry.payload {
-        Payload::Normal(data) => data.0.len() as u64 + FRAME,
-        Payload::Blank | Payload::Membership(_) => FRAME,
+        Payload::Normal(Data::Machine(bytes)) => bytes.len() as u64 + FRAME,
+        Payload::Normal(Data::Group(_)) | Payload::Blank | Payload::Membership(_) => FRAME,
     }
 }

@@ -22,6 +22,8 @@ pub(crate) mod kind {
     pub(crate) const MEMBERS: u32 = 7;
     /// Asks whether the node can take entries. Unlike a heartbeat, it renews no lease.
     pub(crate) const PROBE: u32 = 8;
+    /// An empty append whose response confirms the leader, but not that any entry is durable.
+    pub(crate) const HEARTBEAT: u32 = 9;
 }
 
 /// Entries for a follower; none is a heartbeat.

@@ -19,7 +19,7 @@ use crate::types::Types;
 const QUEUE_CHANGES: usize = 4096;
 /// A disk that takes longer than this for one batch will not come back: the node has to end, for
 /// the others to go on without it.
-pub(crate) const STALL_MAX: Duration = Duration::from_secs(10);
+pub const STALL_MAX: Duration = Duration::from_secs(10);
 
 /// How often a full disk is tried again.
 const ROOM_EVERY: Duration = Duration::from_millis(200);
@@ -64,6 +64,7 @@ pub(crate) struct Writer {
 /// What the thread lets others see.
 struct WriterProgress {
     syncs: AtomicU64,
+    allocated_bytes: AtomicU64,
     /// When the batch under way was begun.
     began: Mutex<Option<Instant>>,
     /// Whether the thread waits until there is room on the disk.
@@ -120,6 +121,7 @@ impl Writer {
         let failure = Failure::new();
         let progress = Arc::new(WriterProgress {
             syncs: AtomicU64::new(0),
+            allocated_bytes: AtomicU64::new(engine.allocated_bytes()),
             began: Mutex::new(None),
             is_full: AtomicBool::new(false),
             stops: AtomicBool::new(false),
@@ -180,6 +182,11 @@ impl Writer {
         }
     }
 
+    /// Waits until everything that is queued is durable.
+    pub(crate) async fn flush(&self) -> io::Result<()> {
+        self.write_durably(Change::Append(Vec::new())).await
+    }
+
     /// Lets the thread finish what is queued and end.
     pub(crate) async fn stop(&self) {
         self.progress.stops.store(true, Ordering::Relaxed);
@@ -218,6 +225,11 @@ impl Writer {
     /// Whether writes wait for room on the disk.
     pub(crate) fn is_full(&self) -> bool {
         self.progress.is_full.load(Ordering::Relaxed)
+    }
+
+    /// See [`Engine::allocated_bytes`].
+    pub(crate) fn allocated_bytes(&self) -> u64 {
+        self.progress.allocated_bytes.load(Ordering::Relaxed)
     }
 
     /// How often the log was made durable.
@@ -313,6 +325,10 @@ impl WriterThread {
             return Some(Ok(()));
         }
         let result = self.engine.write(&batch.changes);
+        let allocated = self.engine.allocated_bytes();
+        self.progress
+            .allocated_bytes
+            .store(allocated, Ordering::Relaxed);
         if result.as_ref().is_err_and(is_full) && !self.progress.stops.load(Ordering::Relaxed) {
             if !self.progress.is_full.swap(true, Ordering::Relaxed) {
                 tracing::error!("the disk is full: writes wait until space is available");

@@ -478,8 +478,10 @@ async fn messages_of_strangers_are_refused() {
         (4, &[1, 0xff]),
         (77, &[1]),
     ] {
-        let refused = node.handle(kind, Bytes::from_static(payload)).await;
-        assert!(matches!(refused, Err(HandleError::Malformed(_))), "{kind}");
+        for message in [payload.to_vec(), [payload, &node.group_tag()].concat()] {
+            let refused = node.handle(kind, message.into()).await;
+            assert!(matches!(refused, Err(HandleError::Malformed(_))), "{kind}");
+        }
     }
     cluster.stop_all().await;
 }
@@ -492,7 +494,8 @@ async fn the_last_term_that_there_is_does_not_end_all_elections() {
     // The version of the format; u64::MAX as the term of node 2; zeros for all other fields.
     let ballot = [&[1][..], &[0xff; 9], &[1, 2, 0]].concat();
     for (kind, other_fields) in [(1, 3), (2, 2), (3, 2), (4, 4), (5, 2)] {
-        let message = [ballot.clone(), vec![0; other_fields]].concat();
+        let tag = cluster.nodes[&1].group_tag().to_vec();
+        let message = [ballot.clone(), vec![0; other_fields], tag].concat();
         let refused = cluster.nodes[&1].handle(kind, message.into()).await;
         let why = refused.unwrap_err().to_string();
         assert!(

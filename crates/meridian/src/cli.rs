@@ -102,7 +102,7 @@ pub enum Command {
     Status(status::StatusArgs),
     /// Check whether a cluster is ready, for health checks
     ///
-    /// Exits with 0 if every region has a leader, the seed file is loaded and the init scripts have
+    /// Exits with 0 if every region is healthy, the seed file is loaded and the init scripts have
     /// finished, and with 1 otherwise. It needs no credentials. Use this command in CI to check
     /// that a cluster is ready; `meridian status` shows the details.
     Health(health::HealthArgs),

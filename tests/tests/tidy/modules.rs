@@ -54,6 +54,7 @@ const NODE: &[&str] = &[
     "seeding",
     "routing",
     "snapshot",
+    "health",
     "monitoring",
     "admin",
     "http",

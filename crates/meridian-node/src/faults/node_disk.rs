@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use meridian_chaos::Condition;
 use meridian_kms::RegionName;
-use meridian_raft::{DiskFaults, NodeId};
+use meridian_raft::{DiskFaults, NodeId, STALL_MAX};
 
 use crate::faults::active_faults::ActiveFaults;
 
@@ -30,6 +30,18 @@ impl DiskFaults for NodeDisk {
     fn before_write(&self) -> io::Result<()> {
         match self.condition().disk_full {
             true => Err(io::ErrorKind::StorageFull.into()),
+            false => Ok(()),
+        }
+    }
+
+    fn check(&self) -> io::Result<()> {
+        self.before_write()?;
+        let condition = self.condition();
+        if condition.flush_fails {
+            return Err(io::ErrorKind::Other.into());
+        }
+        match Duration::from_millis(condition.disk_delay_ms) >= STALL_MAX {
+            true => Err(io::ErrorKind::TimedOut.into()),
             false => Ok(()),
         }
     }

@@ -7,10 +7,11 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::{FromRef, Path, State};
 use axum::http::StatusCode;
 use axum::routing::{get, put};
 use axum::{Json, Router};
+use futures::future::join_all;
 use meridian_api::AdminError;
 use meridian_proto::node::v1::change_member_request::Change;
 use meridian_raft::NodeId;
@@ -20,6 +21,8 @@ use serde_json::{Value, json};
 use tonic::{Code, Status};
 
 use crate::config::toml_file::check_address;
+use crate::health::checks::HealthChecks;
+use crate::health::result::Health;
 use crate::members::request::request_change;
 use crate::members::survey::{NodeSurvey, RegionSurvey, survey, survey_region};
 use crate::peers::directory::Directory;
@@ -50,6 +53,8 @@ struct Listed<'a> {
     reachable: bool,
     ready: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
+    health: Option<Health>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<&'a str>,
@@ -57,54 +62,66 @@ struct Listed<'a> {
     problem: Option<&'a str>,
 }
 
-pub fn router(directory: Arc<Directory>) -> Router {
+impl FromRef<HealthChecks> for Arc<Directory> {
+    fn from_ref(checks: &HealthChecks) -> Arc<Directory> {
+        checks.directory.clone()
+    }
+}
+
+pub fn router(checks: HealthChecks) -> Router {
     Router::new()
         .route("/members", get(list_all).post(add))
         .route("/members/{region}", get(list_region))
         .route("/members/{region}/{id}", put(update).delete(remove))
-        .with_state(directory)
+        .with_state(checks)
 }
 
-async fn list_all(State(directory): State<Arc<Directory>>) -> Json<Value> {
-    list(&survey(&directory).await)
+async fn list_all(State(checks): State<HealthChecks>) -> Json<Value> {
+    list(&checks, &survey(&checks.directory).await).await
 }
 
-async fn list_region(State(directory): State<Arc<Directory>>, Path(name): Path<String>) -> Answer {
-    let region = find_region(&directory, &name)?;
-    Ok(list(&[survey_region(&directory, &region).await]))
+async fn list_region(State(checks): State<HealthChecks>, Path(name): Path<String>) -> Answer {
+    let region = find_region(&checks.directory, &name)?;
+    let regions = [survey_region(&checks.directory, &region).await];
+    Ok(list(&checks, &regions).await)
 }
 
-fn list(regions: &[RegionSurvey]) -> Json<Value> {
+async fn list(checks: &HealthChecks, regions: &[RegionSurvey]) -> Json<Value> {
     let mut members = Vec::new();
     for region in regions {
         let leader = region.leader().map(|it| it.node_id);
         for node in &region.voters {
             let is_leader = leader == Some(node.id);
             let role = if is_leader { "leader" } else { "follower" };
-            let follows = node.status.as_ref().map(|it| it.leader_id) == leader;
-            members.push(listed(region, node, role, node.is_up() && follows));
+            members.push(listed(checks, region, node, role));
         }
         for node in &region.non_voters {
             let role = if node.is_learner { "learner" } else { "none" };
-            members.push(listed(region, node, role, false));
+            members.push(listed(checks, region, node, role));
         }
     }
+    let members = join_all(members).await;
     Json(json!({"members": members}))
 }
 
-fn listed<'a>(
+async fn listed<'a>(
+    checks: &HealthChecks,
     region: &'a RegionSurvey,
     node: &'a NodeSurvey,
     role: &'static str,
-    ready: bool,
 ) -> Listed<'a> {
+    let health = match node.is_up() {
+        true => checks.member(&node.peer_address).await,
+        false => None,
+    };
     Listed {
         region: region.region.as_str(),
         id: node.id,
         role,
         peer_address: &node.peer_address,
         reachable: node.status.is_some(),
-        ready,
+        ready: health.as_ref().is_some_and(Health::is_ok),
+        health,
         address: node.status.as_ref().map(|it| it.listen_address.as_str()),
         version: node.version.as_deref(),
         problem: node.problem.as_ref().map(|it| it.message.as_str()),

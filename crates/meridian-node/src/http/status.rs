@@ -1,14 +1,14 @@
-//! `GET /health`, `/regions` and `/metrics`.
+//! `GET /regions` and `/metrics`.
 
 use std::sync::Arc;
 
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
-use meridian_emulators::localstack::InitScripts;
 use serde::Serialize;
 
+use crate::health::checks::HealthChecks;
 use crate::members::survey::{NodeSurvey, RegionSurvey, survey};
 use crate::monitoring::metrics::Metrics;
 use crate::peers::directory::Directory;
@@ -20,8 +20,7 @@ pub struct StatusPages {
     pub directory: Arc<Directory>,
     /// The process's metrics.
     pub metrics: Metrics,
-    /// The cluster is not healthy before they have run.
-    pub init_scripts: Arc<InitScripts>,
+    pub checks: HealthChecks,
 }
 
 /// A region in `GET /regions`.
@@ -40,9 +39,6 @@ struct RegionStatus {
     /// Learners, and nodes that run without being members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     non_members: Vec<NodeStatus>,
-    /// Whether the region has its keys of the seed, according to its leader.
-    #[serde(skip)]
-    seeded: bool,
 }
 
 /// A node in `GET /regions`.
@@ -64,26 +60,11 @@ struct NodeStatus {
     problem: Option<String>,
 }
 
-/// `GET /health`.
-#[derive(Serialize)]
-struct Health {
-    status: String,
-    /// The cause and the remedy, if this node refuses clients.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    message: Option<String>,
-    regions_without_leader: Vec<String>,
-    /// Regions that do not have all their keys of the seed yet.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    regions_without_seed: Vec<String>,
-}
-
 impl StatusPages {
     /// The pages for programs that watch a cluster: whoever reaches the port may read them.
     pub fn for_monitoring(&self) -> Router {
-        let (health, metrics) = (self.clone(), self.metrics.clone());
-        Router::new()
-            .route("/health", get(move || async move { health.health().await }))
-            .route("/metrics", get(move || async move { render(&metrics) }))
+        let pages = self.clone();
+        Router::new().route("/metrics", get(move || pages.metrics()))
     }
 
     /// The page about the regions.
@@ -92,43 +73,18 @@ impl StatusPages {
         Router::new().route("/regions", get(regions))
     }
 
-    /// Whether every region has a leader and its keys of the seed.
     pub async fn are_regions_ready(&self) -> bool {
-        self.regions().await.iter().all(|it| it.seeded)
+        self.checks
+            .all_regions()
+            .await
+            .iter()
+            .all(|(_, it)| it.is_ok())
     }
 
-    async fn health(&self) -> Response {
-        let regions = self.regions().await;
-        let those = |are: fn(&RegionStatus) -> bool| -> Vec<String> {
-            let found = regions.iter().filter(|region| are(region));
-            found.map(|region| region.region.clone()).collect()
-        };
-        let regions_without_leader = those(|region| region.leader.is_none());
-        let regions_without_seed = those(|region| region.leader.is_some() && !region.seeded);
-        let status = match (
-            regions_without_leader.is_empty(),
-            regions_without_seed.is_empty(),
-        ) {
-            (false, _) => "no leader",
-            (true, false) => "no seed yet",
-            (true, true) if !self.init_scripts.are_completed() => "init scripts are running",
-            (true, true) => "ok",
-        };
-        let (status, message) = match self.directory.own_problem.get() {
-            Some(problem) => (problem.status, Some(problem.message)),
-            None => (status.to_owned(), None),
-        };
-        let code = match status.as_str() {
-            "ok" => StatusCode::OK,
-            _ => StatusCode::SERVICE_UNAVAILABLE,
-        };
-        let health = Health {
-            status,
-            message,
-            regions_without_leader,
-            regions_without_seed,
-        };
-        (code, Json(health)).into_response()
+    async fn metrics(self) -> Response {
+        let text = self.metrics.render(self.checks.local_regions().await);
+        let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+        ([(header::CONTENT_TYPE, kind)], text).into_response()
     }
 
     async fn regions(&self) -> Vec<RegionStatus> {
@@ -147,7 +103,6 @@ fn region(survey: &RegionSurvey) -> RegionStatus {
         address: survey.address.clone(),
         leader: leader.map(|it| it.node_id),
         clock_offset_ms: offsets.max().unwrap_or_default(),
-        seeded: leader.is_some_and(|it| it.seeded),
         nodes: voters.collect(),
         non_members: others.map(|it| node(it, it.status.is_some())).collect(),
     }
@@ -165,9 +120,4 @@ fn node(survey: &NodeSurvey, reachable: bool) -> NodeStatus {
         version: survey.version.clone(),
         problem: survey.problem.as_ref().map(|it| it.message.clone()),
     }
-}
-
-fn render(metrics: &Metrics) -> Response {
-    let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-    ([(header::CONTENT_TYPE, kind)], metrics.render()).into_response()
 }

@@ -113,10 +113,15 @@ async fn ask_about_unknown(node: &RaftNode, announcements: &Announcements) {
 
 /// What all other nodes remember of the members of any region.
 pub async fn ask_all(directory: &Directory) -> Vec<RegionMembers> {
+    let responses = describe_all(directory).await;
+    let regions = responses.into_iter().flat_map(|it| it.regions);
+    regions.filter_map(RegionMembers::from_proto).collect()
+}
+
+/// The responses of all nodes that are up.
+pub async fn describe_all(directory: &Directory) -> Vec<v1::DescribeResponse> {
     let all = directory.all();
     let nodes = all.iter().flat_map(|it| &it.nodes);
     let asked: Vec<_> = nodes.map(|it| describe(directory, it)).collect();
-    let answers: Vec<Option<v1::DescribeResponse>> = join_all(asked).await;
-    let regions = answers.into_iter().flatten().flat_map(|it| it.regions);
-    regions.filter_map(RegionMembers::from_proto).collect()
+    join_all(asked).await.into_iter().flatten().collect()
 }

@@ -21,9 +21,15 @@ const EVERY: Duration = Duration::from_secs(1);
 /// Runs until the node stops.
 pub async fn run(node: Arc<RaftNode>) {
     let mut membership = node.group.membership_watch();
+    let mut status = node.watch_status();
     loop {
         update(&node);
-        if let Ok(Err(_)) = tokio::time::timeout(EVERY, membership.changed()).await {
+        let changed = tokio::select! {
+            changed = membership.changed() => changed,
+            changed = status.changed() => changed,
+            () = tokio::time::sleep(EVERY) => Ok(()),
+        };
+        if changed.is_err() {
             return;
         }
     }
@@ -50,7 +56,11 @@ fn problem(node: &RaftNode, members: &Members) -> Option<NodeProblem> {
     let network = node.directory.network();
     let check = network.secret_check()?;
     let name: &NodeName = check.node();
-    let has_data = node.group.status().last_log > 0;
+    let status = node.group.status();
+    if !status.excluded_by.is_empty() {
+        return Some(node_problem::other_group(name, &status.excluded_by));
+    }
+    let has_data = status.last_log > 0;
     let voters = node.directory.nodes(&node.region);
     let voters: Vec<NodeId> = voters.iter().map(|it| it.id).collect();
     if let Some(secret) = wrong_secret(check, &voters, has_data) {

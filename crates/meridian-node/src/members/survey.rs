@@ -9,7 +9,7 @@ use meridian_raft::{NodeId, ROUND_TRIP_MAX};
 use meridian_serving::time_limits;
 
 use crate::peers::directory::Directory;
-use crate::peers::node_problem::{self, NO_QUORUM, NOT_A_MEMBER};
+use crate::peers::node_problem::{self, NOT_A_MEMBER};
 use crate::topology::addresses::{NodeAddress, RegionAddresses};
 use crate::topology::node_name::NodeName;
 
@@ -38,11 +38,7 @@ pub struct NodeSurvey {
 impl NodeSurvey {
     /// Whether it answers and takes part in its region.
     pub fn is_up(&self) -> bool {
-        self.status.is_some()
-            && self
-                .problem
-                .as_ref()
-                .is_none_or(|it| it.status == NO_QUORUM)
+        self.status.is_some() && self.problem.is_none()
     }
 }
 
@@ -53,12 +49,9 @@ impl RegionSurvey {
         up.filter_map(|it| it.status.as_ref())
     }
 
-    /// A leader counts only if it agrees that it leads, and has a quorum.
-    /// Of two, the one in the later term is right.
+    /// A leader counts only if it agrees that it leads. Of two, the one in the later term is right.
     pub fn leader(&self) -> Option<&StatusResponse> {
-        let well = self.voters.iter().filter(|it| it.problem.is_none());
-        let statuses = well.filter_map(|it| it.status.as_ref());
-        let leaders = statuses.filter(|it| it.leader_id == it.node_id);
+        let leaders = self.statuses().filter(|it| it.leader_id == it.node_id);
         leaders.max_by_key(|it| it.term)
     }
 }

@@ -7,13 +7,16 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use meridian_api::{ConnectionLimiter, Observer};
+use meridian_kms::RegionName;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::counter::ConstCounter;
-use prometheus_client::metrics::gauge::ConstGauge;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 use crate::faults::active_faults::ActiveFaults;
+use crate::health::result::Health;
 use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::request_metrics::RequestMetrics;
 use crate::serving::wrapping_keys::WrappingKeys;
@@ -24,6 +27,7 @@ use crate::state::raft_node::RaftNode;
 pub struct Metrics {
     registry: Arc<Mutex<Registry>>,
     requests: RequestMetrics,
+    healthy: Family<[(&'static str, String); 2], Gauge>,
     nodes: Arc<Mutex<Vec<WatchedNode>>>,
 }
 
@@ -49,7 +53,11 @@ impl Metrics {
         registry.register_collector(Box::new(ClientsCollector(connection_limiter)));
         let help = "GetParametersForImport requests that waited for RSA key generation";
         registry.register("imports_waited", help, wrapping_keys.waited_for.clone());
+        let healthy = Family::default();
+        let help = "1 if such a request to this process would succeed now";
+        registry.register("healthy", help, healthy.clone());
         Metrics {
+            healthy,
             registry: Arc::new(Mutex::new(registry)),
             requests,
             nodes,
@@ -85,9 +93,19 @@ impl Metrics {
     }
 
     /// The text that Prometheus reads.
-    pub fn render(&self) -> String {
+    pub fn render(&self, regions: Vec<(RegionName, Health)>) -> String {
         let mut text = String::new();
         let registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
+        self.healthy.clear();
+        for (region, health) in regions {
+            for (request, succeeds) in [("read", health.reads), ("write", health.writes)] {
+                let labels = [
+                    ("region", region.to_string()),
+                    ("request", request.to_owned()),
+                ];
+                self.healthy.get_or_create(&labels).set(succeeds.into());
+            }
+        }
         prometheus_client::encoding::text::encode(&mut text, &registry)
             .expect("a String takes any text");
         text

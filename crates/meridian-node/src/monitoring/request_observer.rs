@@ -4,16 +4,35 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use meridian_api::{Observer, RefusedCall, RequestRecord};
+use meridian_kms::ReasonKind;
 
 use crate::events::event::LiveEvent;
 use crate::events::recent_events::RecentEvents;
 use crate::monitoring::metrics::Metrics;
 use crate::requests::log::RequestLog;
+use crate::routing::all_regions::AllRegions;
+use crate::topology::node_name::node_names;
 
 pub struct RequestObserver {
     pub metrics: Metrics,
     pub events: Arc<RecentEvents>,
     pub requests: Arc<RequestLog>,
+    pub regions: Arc<AllRegions>,
+}
+
+impl RequestObserver {
+    /// Names the nodes of this process whose writes wait for disk space.
+    fn full_volumes(&self, region: &str) -> Option<String> {
+        let name = region.parse().ok()?;
+        let region = self.regions.local(&name)?;
+        let is_full = |id: &u64| {
+            region
+                .node(*id)
+                .is_some_and(|it| it.node().group.status().disk_full)
+        };
+        let full: Vec<_> = region.running().filter(is_full).collect();
+        (!full.is_empty()).then(|| node_names(&name, &full))
+    }
 }
 
 impl Observer for RequestObserver {
@@ -62,7 +81,13 @@ impl Observer for RequestObserver {
         self.requests.samples_failure()
     }
 
-    fn log(&self, record: RequestRecord) {
+    fn log(&self, mut record: RequestRecord) {
+        if let (Some(region), Some(reason)) = (&record.region, &mut record.reason)
+            && reason.kind == ReasonKind::Unavailable
+            && let Some(nodes) = self.full_volumes(region)
+        {
+            reason.text += &format!(" The data volume of {nodes} is full.");
+        }
         self.requests.add(record);
     }
 }

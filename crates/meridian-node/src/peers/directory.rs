@@ -1,7 +1,7 @@
 //! The addresses of all nodes of the cluster, and the connections to them.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, Weak};
 
 use meridian_kms::{CommitResult, RegionName};
 use meridian_proto::node::v1::members_client::MembersClient;
@@ -26,6 +26,8 @@ const GLOBAL: &str = "us-east-1";
 /// All nodes by region, and one connection to each, opened when it is first used.
 pub struct Directory {
     home: RegionName,
+    /// Overrides `home`, which changes with the configured regions.
+    original_home: Arc<OnceLock<RegionName>>,
     /// The voters. Regions are founded, and their members change, while others run.
     regions: watch::Sender<Arc<Vec<RegionAddresses>>>,
     /// What the voters of a cluster of processes are derived from.
@@ -64,6 +66,7 @@ impl Directory {
                 .or(names.next())
                 .cloned()
                 .unwrap_or_else(|| GLOBAL.parse().expect("a region's name")),
+            original_home: Arc::default(),
             known: watch::Sender::new(KnownMembers::new(&regions)),
             regions: watch::Sender::new(Arc::new(regions)),
             own_problem: Arc::default(),
@@ -76,6 +79,7 @@ impl Directory {
     pub fn pinned(&self) -> Directory {
         Directory {
             home: self.home.clone(),
+            original_home: self.original_home.clone(),
             regions: self.regions.clone(),
             known: self.known.clone(),
             own_problem: self.own_problem.clone(),
@@ -182,7 +186,12 @@ impl Directory {
     /// The region that IAM writes to: us-east-1, as with AWS, if it was there from the start, else
     /// the first one.
     pub fn home(&self) -> &RegionName {
-        &self.home
+        self.original_home.get().unwrap_or(&self.home)
+    }
+
+    /// Call it before the node starts, if the cluster existed before.
+    pub fn keep_home(&self, region: RegionName) {
+        self.original_home.get_or_init(|| region);
     }
 
     /// The voters of a region.

@@ -31,6 +31,7 @@ pub fn message(
         request_id: caller.request_id.clone(),
         invocation: caller.invocation.clone(),
         to_leader,
+        group: Bytes::new(),
         issued: match &caller.issued {
             Some(issued) => serde_json::to_vec(issued)
                 .expect("it has a JSON form")
@@ -192,6 +193,11 @@ pub fn encode(answer: Result<Bytes, CallError>, applied_index: u64) -> ForwardRe
 /// Whether another node has to be asked.
 pub fn is_refused(answer: &ForwardResponse) -> bool {
     matches!(&answer.result, Some(forward_response::Result::Error(error)) if error.not_leader)
+}
+
+/// Whether it is an error of the cluster, not one of AWS's.
+pub fn is_node_failure(answer: &ForwardResponse) -> bool {
+    matches!(&answer.result, Some(forward_response::Result::Error(error)) if error.code.is_empty())
 }
 
 /// The answer of a node that was taken for the leader, or that is about to end.

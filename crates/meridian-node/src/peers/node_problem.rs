@@ -3,32 +3,17 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use meridian_proto::node::v1::NodeProblem;
-use meridian_raft::{NodeId, ROUND_TRIP_MAX};
+use meridian_raft::NodeId;
 use tokio::sync::watch;
 
 use crate::peers::secret_check::Secret;
-use crate::topology::node_name::{NodeName, node_name};
+use crate::topology::node_name::{NodeName, node_name, node_names};
 
 /// The status of a node that was never added to its region, or was removed.
 pub const NOT_A_MEMBER: &str = "not a member";
 
 /// The status of a node that is being added.
 pub const LEARNER: &str = "learner";
-
-/// The status of a leader to which no majority responds. It still serves what needs no leader.
-pub const NO_QUORUM: &str = "no quorum";
-
-pub fn no_quorum(node: &NodeName, unreachable: &[NodeId]) -> NodeProblem {
-    let names = unreachable.iter().map(|id| node_name(&node.region, *id));
-    NodeProblem {
-        status: NO_QUORUM.to_owned(),
-        message: format!(
-            "{node} cannot lead without a majority, and gets no response from {}: they are down or \
-             cut off, or a round trip takes longer than the limit of {ROUND_TRIP_MAX:?}",
-            names.collect::<Vec<_>>().join(", ")
-        ),
-    }
-}
 
 pub fn never_added(node: &NodeName, peer_address: &str) -> NodeProblem {
     let name = node_name(&node.region, node.id);
@@ -58,6 +43,20 @@ pub fn foreign(node: &NodeName) -> NodeProblem {
         message: format!(
             "{node} is not a member of its region, but has data of its own: stop it, or empty its \
              data directory, start it with `--joins true` and run `meridian member add`"
+        ),
+    }
+}
+
+pub fn other_group(node: &NodeName, peers: &[NodeId]) -> NodeProblem {
+    NodeProblem {
+        status: "wrong Raft group".to_owned(),
+        message: format!(
+            "{node} belongs to another Raft group than {}, because one side was restored or \
+             created separately. To keep the other side's data, stop this node, move its data \
+             directory away, and start it with `--joins true` and all nodes in its configuration. \
+             To use a snapshot, stop all nodes of the region, and restore each from the same file \
+             with the same list of nodes",
+            node_names(&node.region, peers)
         ),
     }
 }

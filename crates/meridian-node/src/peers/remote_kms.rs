@@ -17,7 +17,8 @@ use tokio::time::Instant;
 
 use crate::peers::directory::Directory;
 use crate::peers::forwarded::{
-    REJECTED, decode, decode_query, decode_watched, is_refused, message, query_message,
+    REJECTED, decode, decode_query, decode_watched, is_node_failure, is_refused, message,
+    query_message,
 };
 use crate::peers::network::never_sent;
 
@@ -206,8 +207,8 @@ pub async fn send(
     let answer = tokio::time::timeout(time_limits::FORWARDED, client.forward(message)).await;
     match &answer {
         // What any node could answer is refused by one that is about to end. Whoever went on asking
-        // it first would lose a call when it does.
-        Ok(Ok(answer)) if to_leader || !is_refused(answer.get_ref()) => {
+        // it first would lose a call when it does. One that is cut off from its leader is asked last too.
+        Ok(Ok(answer)) if to_leader || !is_node_failure(answer.get_ref()) => {
             directory.peer_health.answered(address);
         }
         _ => directory.peer_health.failed(address),

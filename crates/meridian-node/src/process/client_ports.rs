@@ -1,4 +1,5 @@
-//! The ports on which one node serves clients. They stay open when a reset replaces the node.
+//! The ports on which one node serves clients. They stay open when a reset replaces the node,
+//! and while the only node of a process is down.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -7,12 +8,13 @@ use meridian_api::{Cluster, Kms, Scope};
 use meridian_kms::RegionName;
 use meridian_kms::iam::IssuedKey;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 use tokio::task::JoinSet;
 
 use crate::config::node_config::NodeConfig;
 use crate::peers::listener::{bind, serve};
 use crate::peers::remote_kms::RemoteKms;
+use crate::process::crashed_node::CrashedNode;
 use crate::process::shared::Process;
 use crate::routing::all_regions::AllRegions;
 use crate::routing::waiting_node::node_or_successor;
@@ -26,11 +28,13 @@ pub enum Clients {
     Served(ClientPorts),
 }
 
+/// The ports close with the last clone.
+#[derive(Clone)]
 pub struct ClientPorts {
     /// The address of the node's own port.
     pub address: SocketAddr,
     node: Arc<OneNode>,
-    servers: JoinSet<()>,
+    servers: Arc<Mutex<JoinSet<()>>>,
     closing: watch::Sender<bool>,
 }
 
@@ -52,10 +56,10 @@ impl Clients {
                 return Ok(ports);
             }
         };
-        let mut ports = ClientPorts {
+        let ports = ClientPorts {
             address: listener.local_addr()?,
             node: Arc::new(OneNode(RwLock::new(kms), process.regions.clone())),
-            servers: JoinSet::new(),
+            servers: Arc::default(),
             closing: watch::Sender::new(false),
         };
         let own: Arc<dyn Cluster> = ports.node.clone();
@@ -68,9 +72,9 @@ impl Clients {
             ));
         }
         for (listener, cluster, scope) in served {
-            let port = process.port(cluster, scope, config.allow_chaos);
+            let port = process.port(cluster, scope, Some(config.node_id), config.allow_chaos);
             let serving = serve(process.clients(listener), port, ports.closing.subscribe());
-            ports.servers.spawn(serving);
+            ports.servers.lock().await.spawn(serving);
         }
         Ok(ports)
     }
@@ -84,12 +88,13 @@ impl ClientPorts {
 
     /// Waits until the requests under way are answered, after `begin_closing`.
     pub async fn drained(&mut self) {
-        while self.servers.join_next().await.is_some() {}
+        let mut servers = self.servers.lock().await;
+        while servers.join_next().await.is_some() {}
     }
 
     /// Closes the ports and their connections at once.
     pub async fn close(&mut self) {
-        self.servers.shutdown().await;
+        self.servers.lock().await.shutdown().await;
     }
 }
 
@@ -107,8 +112,14 @@ impl Cluster for OneNode {
     fn region(&self, name: &str) -> Option<(RegionName, Arc<dyn Kms>)> {
         let kms = self.kms();
         let own = kms.node().region.clone();
-        let local = self.1.local(&own);
-        (name == own.as_str()).then(|| (own, node_or_successor(local, kms)))
+        if name != own.as_str() {
+            return None;
+        }
+        let kms = match is_crashed(&kms) {
+            true => Arc::new(CrashedNode),
+            false => node_or_successor(self.1.local(&own), kms),
+        };
+        Some((own, kms))
     }
 
     fn regions(&self) -> Vec<String> {
@@ -117,6 +128,9 @@ impl Cluster for OneNode {
 
     fn home(&self) -> Option<Arc<dyn Kms>> {
         let kms = self.kms();
+        if is_crashed(&kms) {
+            return Some(Arc::new(CrashedNode));
+        }
         let directory = kms.node().directory.clone();
         let region = directory.home().clone();
         Some(match self.1.local(&region) {
@@ -127,6 +141,13 @@ impl Cluster for OneNode {
     }
 
     fn holder(&self, _: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {
-        self.kms().holder(id, token)
+        Some(self.kms())
+            .filter(|it| !is_crashed(it))?
+            .holder(id, token)
     }
+}
+
+/// Under `meridian up`, a stopped node with open ports is being reset.
+fn is_crashed(kms: &NodeKms) -> bool {
+    kms.node().group.is_stopping() && !kms.node().directory.is_in_process()
 }

@@ -9,23 +9,12 @@ use tonic::{Request, Response, Status};
 
 use crate::members::change::change;
 use crate::members::exchange::Announcements;
-use crate::peers::node_problem::no_quorum;
 use crate::process::peer_server::{PeerServer, check_region};
 use crate::topology::members::RegionMembers;
-use crate::topology::node_name::NodeName;
 
 pub struct MembersService {
     pub peer: Arc<PeerServer>,
     pub announcements: Arc<Announcements>,
-}
-
-impl MembersService {
-    fn quorum_problem(&self) -> Option<v1::NodeProblem> {
-        let node = &self.peer.node;
-        let unreachable = node.group.status().unreachable;
-        let (region, id) = (node.region.clone(), node.id);
-        (!unreachable.is_empty()).then(|| no_quorum(&NodeName { region, id }, &unreachable))
-    }
 }
 
 impl Members for MembersService {
@@ -40,10 +29,8 @@ impl Members for MembersService {
         Ok(Response::new(v1::DescribeResponse {
             status: Some(status.into_inner()),
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            problem: directory
-                .own_problem
-                .get()
-                .or_else(|| self.quorum_problem()),
+            problem: directory.own_problem.get(),
+            iam_region: directory.home().to_string(),
             regions: regions.map(RegionMembers::into_proto).collect(),
         }))
     }

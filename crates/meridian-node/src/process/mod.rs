@@ -1,6 +1,8 @@
 //! Assembles, starts and supervises the nodes of one process.
 
 pub mod client_ports;
+mod crashed_node;
+mod iam_region;
 mod members_server;
 pub mod membership;
 pub mod node;

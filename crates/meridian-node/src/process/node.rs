@@ -223,20 +223,12 @@ impl RunningNode {
         }
     }
 
-    /// Stops the tasks, closes the log, and closes the ports.
-    pub async fn stop(&mut self) {
-        self.kms.node().group.stop().await;
-        self.ports.close().await;
-        self.peers.shutdown().await;
-        self.tasks.shutdown().await;
-    }
-
-    /// The same, but leaves the ports for clients open for the node that replaces this one.
-    pub async fn into_ports(mut self) -> ClientPorts {
+    /// Stops the tasks and closes the log. Returns the ports for clients, which are still open.
+    pub async fn stop(&mut self) -> ClientPorts {
         self.kms.node().group.stop().await;
         self.peers.shutdown().await;
         self.tasks.shutdown().await;
-        self.ports
+        self.ports.clone()
     }
 }
 

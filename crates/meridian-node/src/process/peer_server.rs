@@ -23,11 +23,11 @@ use tokio::sync::RwLock;
 use tonic::{Request as Call, Response as Reply, Status};
 
 use crate::events::recent_events::RecentEvents;
+use crate::health::node::{check_leader, check_node};
 use crate::monitoring::remote_events;
 use crate::peers::forwarded;
 use crate::recorder::Recorder;
 use crate::requests::log::RequestLog;
-use crate::routing::readiness::check_node;
 use crate::seeding::progress::Seeding;
 use crate::serving::kms::NodeKms;
 use crate::state::raft_node::RaftNode;
@@ -63,6 +63,14 @@ impl PeerServer {
         match self.node.faults.cuts(from, to) {
             true => Err(Status::unavailable("dropped by an injected fault")),
             false => Ok(()),
+        }
+    }
+
+    fn check_group(&self, call: &Call<v1::ReadIndexRequest>) -> Result<(), Status> {
+        check_region(call, self.node.region.as_str())?;
+        match self.node.group.is_same_group(&call.get_ref().group) {
+            true => Ok(()),
+            false => Err(Status::failed_precondition("a node of another Raft group")),
         }
     }
 
@@ -158,7 +166,8 @@ impl Node for PeerServer {
         self.check_receiver(&message.region)?;
         let caller = forwarded::caller(&message)?;
         let accepts_calls = self.accepts_calls.read().await;
-        if !*accepts_calls || self.node.directory.own_problem.get().is_some() {
+        let is_other_group = message.to_leader && !self.node.group.is_same_group(&message.group);
+        if !*accepts_calls || is_other_group || self.node.directory.own_problem.get().is_some() {
             return Ok(Reply::new(forwarded::not_leader()));
         }
         if message.operation == forwarded::QUERY {
@@ -249,7 +258,7 @@ impl Node for PeerServer {
         call: Call<v1::ReadIndexRequest>,
     ) -> PeerResult<v1::ReadIndexResponse> {
         use v1::read_index_response::Result as ReadIndex;
-        check_region(&call, self.node.region.as_str())?;
+        self.check_group(&call)?;
         let result = match self.node.group.read_index().await {
             Ok(index) => ReadIndex::Index(index),
             Err(_) => ReadIndex::LeaderAddress(self.leader_elsewhere().unwrap_or_default()),
@@ -279,24 +288,37 @@ impl Node for PeerServer {
             region: self.node.region.to_string(),
             node_id: self.node.id,
             term: status.term,
-            leader_id: status.leader.unwrap_or_default(),
+            leader_id: status
+                .leader
+                .filter(|_| status.unreachable.is_empty())
+                .unwrap_or_default(),
             last_log_index: status.last_log,
             applied_index: status.applied,
             snapshot_index: status.snapshot.unwrap_or_default(),
             listen_address: self.listen_address.clone(),
-            seeded: self.seeding.is_done(&self.node.region),
             clock_offset_ms: self.node.view.applied().clock_offset_ms(),
             clock_ms: machine_now_ms(),
         }))
     }
 
-    async fn check_ready(
+    async fn check_health(
         &self,
-        _: Call<v1::CheckReadyRequest>,
-    ) -> PeerResult<v1::CheckReadyResponse> {
-        let checked = check_node(&self.node, &self.seeding).await;
-        checked.map_err(Status::unavailable)?;
-        Ok(Reply::new(v1::CheckReadyResponse {}))
+        _: Call<v1::CheckHealthRequest>,
+    ) -> PeerResult<v1::CheckHealthResponse> {
+        Ok(Reply::new(
+            check_node(&self.node, &self.seeding).await.into(),
+        ))
+    }
+
+    async fn check_leader(
+        &self,
+        call: Call<v1::ReadIndexRequest>,
+    ) -> PeerResult<v1::CheckLeaderResponse> {
+        self.check_group(&call)?;
+        let confirmed = check_leader(&self.node, &self.seeding)
+            .await
+            .map(Reply::new);
+        confirmed.ok_or_else(|| Status::unavailable("no majority confirms this node as leader"))
     }
 
     async fn set_faults(

@@ -7,7 +7,8 @@ use anyhow::{Context as _, ensure};
 use meridian_crypto::Vault;
 use meridian_emulators::local_kms::Placement;
 use meridian_kms::{AccountId, Region};
-use meridian_raft::GroupConfig;
+use meridian_raft::{GroupConfig, GroupId};
+use sha2::{Digest as _, Sha256};
 
 use crate::config::access::Access;
 use crate::config::node_config::NodeConfig;
@@ -17,6 +18,7 @@ use crate::disk::ownership::claim;
 use crate::process::state_machine::RegionState;
 use crate::secrets::key_files::create_private_dir;
 use crate::snapshot::Snapshot;
+use crate::snapshot::file::encode_region;
 
 impl Snapshot {
     /// Makes the node of this configuration start with its region's saved state, in a new Raft
@@ -95,7 +97,20 @@ fn write(
     // Under another name first, so that a node never starts from half of it.
     let incomplete = log_dir.with_extension("restoring");
     group.directory = Some(incomplete.clone());
-    group.replace_storage(RegionState(state.clone()))?;
+    let id = group_id(state, &group);
+    group.replace_storage(RegionState(state.clone()), id)?;
     std::fs::rename(incomplete, log_dir)?;
     Ok(durable::sync_name(log_dir)?)
+}
+
+/// The same for all nodes that get this state and these members.
+fn group_id(state: &Region, group: &GroupConfig) -> GroupId {
+    let mut digest = Sha256::new_with_prefix(encode_region(state));
+    for member in &group.members {
+        digest.update(member.to_be_bytes());
+    }
+    let digest = digest.finalize();
+    GroupId::restored(u64::from_be_bytes(
+        *digest.first_chunk().expect("SHA-256 has 32 bytes"),
+    ))
 }

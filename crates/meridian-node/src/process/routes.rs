@@ -6,31 +6,46 @@ use meridian_api::{Administration, ApiConfig, ApiOptions, Cluster, Connections, 
 use meridian_emulators::localstack::custom_key;
 use meridian_proto::v1::audit_log_server::AuditLogServer;
 use meridian_proto::v1::chaos_server::ChaosServer;
+use meridian_raft::NodeId;
 use tokio::net::TcpListener;
 
 use crate::admin::chaos_service::ChaosService;
 use crate::admin::permissions;
 use crate::audit::audit_service::AuditService;
+use crate::health::checks::HealthChecks;
 use crate::http::chaos::ChaosPages;
 use crate::http::emulator_backend::EmulatorBackend;
 use crate::http::events::EventStream;
 use crate::http::requests::RequestRoutes;
 use crate::http::status::StatusPages;
-use crate::http::{clock, console, lifecycle, members, ready, replays};
+use crate::http::{clock, console, health, lifecycle, members, replays};
 use crate::monitoring::remote_events::RemoteEvents;
 use crate::monitoring::request_observer::RequestObserver;
 use crate::process::shared::Process;
-use crate::routing::readiness::Readiness;
 
 impl Process {
-    /// Everything that one port for clients serves.
-    pub fn port(&self, cluster: Arc<dyn Cluster>, scope: Scope, allow_chaos: bool) -> Port {
+    /// Everything that one port for clients serves. `node` is set if it belongs to one node.
+    pub fn port(
+        &self,
+        cluster: Arc<dyn Cluster>,
+        scope: Scope,
+        node: Option<NodeId>,
+        allow_chaos: bool,
+    ) -> Port {
+        let checks = HealthChecks {
+            directory: self.directory.clone(),
+            regions: self.regions.clone(),
+            seeding: self.seeding.clone(),
+            init_scripts: self.init_scripts.clone(),
+            audit: self.audit.clone(),
+            node,
+        };
         let chaos = self.chaos(allow_chaos);
         let chaos_pages = ChaosPages(chaos.clone()).router();
         let pages = StatusPages {
             directory: self.directory.clone(),
             metrics: self.metrics.clone(),
-            init_scripts: self.init_scripts.clone(),
+            checks: checks.clone(),
         };
         let emulators = meridian_emulators::Routes {
             backend: Arc::new(EmulatorBackend {
@@ -59,19 +74,13 @@ impl Process {
         let audit = AuditService {
             log: self.audit.clone(),
         };
-        let readiness = Readiness {
-            directory: self.directory.clone(),
-            regions: self.regions.clone(),
-            seeding: self.seeding.clone(),
-            init_scripts: self.init_scripts.clone(),
-        };
         let region = match &scope {
             Scope::Region(name) => name.parse().ok(),
             Scope::Cluster => None,
         };
         let mut pages_for_all = pages
             .for_monitoring()
-            .merge(ready::router(readiness.clone(), region))
+            .merge(health::router(checks.clone(), region))
             .merge(emulators.for_monitoring())
             .merge(console::routes());
         let add_fault = {
@@ -89,7 +98,7 @@ impl Process {
                 self.directory.clone(),
                 self.access.is_enforced(),
             ))
-            .merge(members::router(self.directory.clone()))
+            .merge(members::router(checks.clone()))
             .merge(events.router())
             .merge(requests.router())
             .route("/meridian.v1.Chaos/AddFault", add_fault)
@@ -113,7 +122,7 @@ impl Process {
         ApiConfig {
             cluster,
             scope,
-            health: Arc::new(readiness),
+            health: Arc::new(checks),
             authentication: self.access.authentication.clone(),
             iam: Some(self.iam.clone()),
             throttle: self.access.throttle.clone(),
@@ -121,6 +130,7 @@ impl Process {
                 metrics: self.metrics.clone(),
                 events: self.recent_events.clone(),
                 requests: self.request_log.clone(),
+                regions: self.regions.clone(),
             }),
             auditor: self.audit.clone().map(|it| it as _),
             is_recorded: self.recorder().is_some(),

@@ -20,6 +20,7 @@ use crate::peers::listener::{bind, serve};
 use crate::peers::network::Network;
 use crate::peers::secret_check::SecretCheck;
 use crate::process::client_ports::{ClientPorts, Clients};
+use crate::process::iam_region;
 use crate::process::membership::load_members;
 use crate::process::node::{Listeners, RunningNode};
 use crate::process::shared::{Process, ProcessSettings};
@@ -99,6 +100,8 @@ struct Supervisor {
     memory: Memory,
     /// For the first start.
     listeners: Option<Listeners>,
+    /// For later starts, if the process has no other ports.
+    open_ports: Option<ClientPorts>,
     stop: watch::Receiver<bool>,
     /// Tells a stop of the process from a reset.
     process_stops: watch::Receiver<bool>,
@@ -140,6 +143,7 @@ impl RunningNodes {
             };
             let process = Process::new(std::slice::from_ref(&config), settings)?;
             load_members(&process.directory, &config).await;
+            iam_region::load(&process.directory, config.data_dir.as_deref()).await?;
             let listeners = Listeners::beside(Clients::Bound(clients), &process, &config).await?;
             let node = NewNode {
                 config,
@@ -251,6 +255,7 @@ impl RunningNodes {
             config: node.config,
             memory: node.memory,
             listeners: node.listeners,
+            open_ports: None,
             stop: self.stop_nodes.subscribe(),
             process_stops: self.stop.subscribe(),
         }
@@ -258,7 +263,9 @@ impl RunningNodes {
 
     /// Serves a port that outlives each of the nodes.
     pub fn serve(&self, listener: TcpListener, scope: Scope) {
-        let port = self.process.port(self.process.regions.clone(), scope, true);
+        let port = self
+            .process
+            .port(self.process.regions.clone(), scope, None, true);
         let serving = serve(self.process.clients(listener), port, self.stop.subscribe());
         lock(&self.servers).spawn(serving);
     }
@@ -357,9 +364,13 @@ impl Supervisor {
                 if *self.process_stops.borrow() {
                     node.kms().node().group.save_state().await;
                 }
-                return Some(node.into_ports().await);
+                return Some(node.stop().await);
             }
-            node.stop().await;
+            let mut ports = node.stop().await;
+            match self.process.directory.is_in_process() {
+                true => ports.close().await,
+                false => self.open_ports = Some(ports),
+            }
             let down = async {
                 if let Ended::Failed(why) = ended {
                     tracing::error!(%region, node = id, why, "node failed; restarting");
@@ -418,9 +429,12 @@ impl Supervisor {
         if config.allow_chaos {
             process.chaos(true).sync().fetch_first().await;
         }
-        let listeners = match self.listeners.take() {
-            Some(listeners) => listeners,
-            None => Listeners::bind(process, config).await?,
+        let listeners = match (self.listeners.take(), self.open_ports.clone()) {
+            (Some(listeners), _) => listeners,
+            (None, Some(ports)) => {
+                Listeners::beside(Clients::Served(ports), process, config).await?
+            }
+            (None, None) => Listeners::bind(process, config).await?,
         };
         let memory = self.memory.clone();
         let node = RunningNode::start(process, config, listeners, memory, replaces).await?;

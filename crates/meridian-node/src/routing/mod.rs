@@ -5,5 +5,4 @@ pub mod generation;
 pub mod interception;
 pub mod local_region;
 pub mod new_region;
-pub mod readiness;
 pub mod waiting_node;

@@ -28,13 +28,14 @@ pub async fn to_leader(
         return Attempt::NotLeader;
     };
     let operation = request.operation();
-    let message = message(
+    let mut message = message(
         &node.region,
         caller,
         operation.name(),
         request.encode_proto(),
         true,
     );
+    message.group = node.group.group_tag();
     let (directory, to) = (node.directory.clone(), address.clone());
     let asked = node.ask_node(leader, time_limits::FORWARDED, move || {
         let (directory, to) = (directory.clone(), to.clone());
@@ -85,7 +86,8 @@ pub async fn query_to_leader(
     request: &QueryRequest,
 ) -> Option<Result<String, IamError>> {
     let address = node.directory.address(&node.region, leader)?;
-    let message = query_message(&node.region, caller, request, true);
+    let mut message = query_message(&node.region, caller, request, true);
+    message.group = node.group.group_tag();
     let directory = node.directory.clone();
     let asked = node.ask_node(leader, time_limits::FORWARDED, move || {
         let (directory, address) = (directory.clone(), address.clone());

@@ -22,7 +22,7 @@ use crate::topology::node_name::node_name;
 
 /// How long to wait for the leader's read index. That takes up to three round trips: the request's
 /// own, the heartbeat in flight, and a new one.
-const ASK_TIMEOUT: Duration = ROUND_TRIP_MAX.saturating_mul(4);
+pub const ASK_TIMEOUT: Duration = ROUND_TRIP_MAX.saturating_mul(4);
 
 /// How long a node may take to lead in place of another.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(1);
@@ -225,9 +225,10 @@ impl RaftNode {
         let address = self.directory.address(&self.region, leader)?;
         let client = self.directory.client(&address).ok()?;
         let left = deadline.saturating_duration_since(Instant::now());
+        let group = self.group.group_tag();
         let asked = self.ask_node(leader, left.min(ASK_TIMEOUT), move || {
-            let mut client = client.clone();
-            Box::pin(async move { client.read_index(ReadIndexRequest {}).await })
+            let (mut client, group) = (client.clone(), group.clone());
+            Box::pin(async move { client.read_index(ReadIndexRequest { group }).await })
         });
         let mut status = self.status.clone();
         let answer = tokio::select! {

@@ -44,3 +44,9 @@ impl fmt::Display for NodeName {
 pub fn node_name(region: &RegionName, node: NodeId) -> String {
     format!("{region}/{node}")
 }
+
+/// "us-east-1/2, us-east-1/3".
+pub fn node_names(region: &RegionName, ids: &[NodeId]) -> String {
+    let names: Vec<String> = ids.iter().map(|id| node_name(region, *id)).collect();
+    names.join(", ")
+}

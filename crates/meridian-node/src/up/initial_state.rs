@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use meridian_kms::Region;
-use meridian_raft::Memory;
+use meridian_raft::{GroupId, Memory};
 
 use crate::config::node_config::NodeConfig;
 use crate::process::node::group_config;
@@ -61,9 +61,10 @@ pub async fn store(
     let (shared, stored) = (process.clone(), states.clone());
     let data_dir = data_dir.map(Path::to_owned);
     let storing = tokio::task::spawn_blocking(move || {
+        let id = GroupId::new(rand::random());
         let memories = nodes.iter().map(|node| {
             let failed = || format!("replacing the data of {}", node.name());
-            store_one(&shared, node, &stored).with_context(failed)
+            store_one(&shared, node, &stored, id).with_context(failed)
         });
         let memories = memories.collect::<anyhow::Result<Vec<_>>>()?;
         if let Some(data_dir) = data_dir {
@@ -79,13 +80,18 @@ pub async fn store(
     Ok(memories)
 }
 
-fn store_one(process: &Process, node: &NodeConfig, states: &States) -> std::io::Result<Memory> {
+fn store_one(
+    process: &Process,
+    node: &NodeConfig,
+    states: &States,
+    id: GroupId,
+) -> std::io::Result<Memory> {
     let state = match states.get(&node.region) {
         Some(state) => Region::clone(state),
         None => Region::new(node.region.clone()),
     };
     let mut group = group_config(node, process);
-    group.replace_storage(RegionState(state))?;
+    group.replace_storage(RegionState(state), id)?;
     if let Some(directory) = &node.data_dir {
         File::open(directory)?.sync_all()?;
     }

@@ -206,6 +206,13 @@ impl Engine for DiskEngine {
         self.delete_purged();
         Ok(())
     }
+
+    fn allocated_bytes(&self) -> u64 {
+        const BLOCK_BYTES: u64 = 4096;
+        self.file_bytes
+            .next_multiple_of(BLOCK_BYTES)
+            .saturating_sub(self.segment.bytes)
+    }
 }
 
 /// Opens the file of the mark, and with it the log for this process alone.

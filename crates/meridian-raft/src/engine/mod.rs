@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::io;
 
+use crate::GroupId;
 use crate::record::corrupt;
 use crate::types::{Entry, LogId, Vote};
 
@@ -27,6 +28,8 @@ pub(crate) enum Change {
     Purge(LogId),
     /// Remember whether the node still lacks entries that it may once have acknowledged.
     CatchingUp(bool),
+    /// Remember which group the log belongs to.
+    Group(GroupId),
 }
 
 /// All a store remembers.
@@ -36,6 +39,7 @@ pub(crate) struct Stored {
     pub(crate) committed: Option<LogId>,
     pub(crate) purged: Option<LogId>,
     pub(crate) catching_up: bool,
+    pub(crate) group: Option<GroupId>,
     /// In order of index, without a gap, all after `purged`.
     pub(crate) entries: VecDeque<Entry>,
 }
@@ -47,6 +51,7 @@ impl Stored {
             Change::Vote(vote) => self.vote = Some(vote),
             Change::Committed(committed) => self.committed = committed,
             Change::CatchingUp(catching_up) => self.catching_up = catching_up,
+            Change::Group(id) => self.group = Some(id),
             Change::Append(entries) => {
                 for entry in entries {
                     if let Some(last) = self.entries.back()
@@ -99,4 +104,9 @@ pub(crate) trait Engine: Send + 'static {
 
     /// Makes everything written durable.
     fn sync(&mut self) -> io::Result<()>;
+
+    /// How much it can write without taking more space from its volume.
+    fn allocated_bytes(&self) -> u64 {
+        u64::MAX
+    }
 }

@@ -122,6 +122,7 @@ impl Node {
         loop {
             match self.inbox.router.ask_at(node, address).await {
                 Ok(answer) => return Ok(answer),
+                Err(TransportError::OtherGroup) => return Err(MembershipError::HasOtherData(node)),
                 Err(error) if is_old_release(&error) => {
                     return Err(MembershipError::OldRelease(node));
                 }

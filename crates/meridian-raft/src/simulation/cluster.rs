@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
 
-use super::chronicle::note;
+use super::chronicle::{note, now_ms};
 use super::disk::Disk;
 use super::machine::{ListMachine, Shared};
 use super::network::{Network, Wire};
@@ -175,6 +175,7 @@ impl Cluster {
         let mut config = GroupConfig::new(node, self.founders.clone());
         config.members.insert(node);
         config.joins = joins;
+        config.random = (now_ms() * 100 + node) << 1;
         config.preferred &= self.founders.contains(&node);
         config.compaction = self.compaction;
         config.quiescence = self.quiescence.get().cloned();

@@ -302,6 +302,7 @@ impl std::fmt::Display for Shown<'_> {
             }
             Change::Truncate(from) => write!(f, "truncate from {from}"),
             Change::Purge(upto) => write!(f, "purge up to {}", upto.index),
+            Change::Group(id) => write!(f, "group {id}"),
             Change::CatchingUp(yes) => write!(f, "catching up: {yes}"),
         }
     }

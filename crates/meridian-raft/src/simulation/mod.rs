@@ -32,6 +32,8 @@ mod cluster;
 mod dice;
 mod disk;
 mod faults;
+mod full_disks;
+mod group_ids;
 mod history;
 mod idle_drill;
 mod judge;

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use super::chronicle::note;
 use super::cluster::{Cluster, Running, first_address};
 use super::{dice, judge};
+use crate::envelope::Envelope;
 use crate::record::decode_versioned;
 use crate::types::Vote;
 use crate::wire::{Candidacy, Voted, kind};
@@ -316,9 +317,9 @@ impl Transport for Wire {
         if kind == kind::SNAPSHOT {
             judge::count("pieces of snapshots sent");
         }
-        if kind == kind::VOTE
-            && let Ok(candidacy) = decode_versioned::<Candidacy>(&payload)
-        {
+        if kind == kind::VOTE {
+            let (_, payload) = Envelope::split(&payload).unwrap();
+            let candidacy: Candidacy = decode_versioned(&payload).unwrap();
             let request = openraft::raft::VoteRequest::from(candidacy);
             judge::sworn(from, request.vote);
         }
@@ -351,8 +352,11 @@ impl Transport for Wire {
 }
 
 /// Notes a vote that a node has given away.
-fn swear(node: NodeId, answer: &[u8]) {
-    if let Ok(voted) = decode_versioned::<Voted>(answer) {
+fn swear(node: NodeId, answer: &Bytes) {
+    let (_, payload) = Envelope::split(answer).unwrap();
+    // It is empty for a node of another group.
+    if !payload.is_empty() {
+        let voted: Voted = decode_versioned(&payload).unwrap();
         let response = openraft::raft::VoteResponse::<crate::types::Types>::from(voted);
         if response.vote_granted {
             judge::sworn(node, Vote::clone(&response.vote));

@@ -89,8 +89,8 @@ export function consolePage(api, present) {
     if (isConnected) cluster.toMs = Math.max(cluster.toMs, nowMs);
     const ms = look.at ?? cluster.toMs;
     const chosen = shownKey(cluster, look);
-    const leaderless = look.at === undefined ? map.leaderless() : [];
-    const state = { look, shown: chosen, leaderless, isConnected, nav: navigation(look) };
+    const unhealthy = look.at === undefined ? map.unhealthy() : [];
+    const state = { look, shown: chosen, unhealthy, isConnected, nav: navigation(look) };
     update(top, headline(cluster, ms, state, presses));
     yield "map";
     // The headline needs the leaders that the map asks for, in every view.

@@ -10,10 +10,10 @@ import { count, list, moment } from "#page/words.js";
 export function headline(
   known,
   ms,
-  { look, shown, leaderless, isConnected, nav },
+  { look, shown, unhealthy, isConnected, nav },
   { now, help, show },
 ) {
-  const { good, words, about } = verdict(known, ms, isConnected, leaderless, shown);
+  const { good, words, about } = verdict(known, ms, isConnected, unhealthy, shown);
   const faults = faultsAt(known, ms).filter((it) => !profile(it)).length;
   const isPast = (look.at ?? look.to) !== undefined;
   const time = moment(Math.round(ms));
@@ -46,14 +46,21 @@ function some(names, noun) {
   return list([...names.slice(0, NAMED), ...more]);
 }
 
+/** Names the regions with the worst status, and the cause in the first of them. */
+function outage(unhealthy) {
+  const { status, reads, message } = unhealthy.find((it) => !it.reads) ?? unhealthy[0];
+  const names = unhealthy.filter((it) => it.status === status).map((it) => it.region);
+  const what = status === "no leader" ? "No leader" : reads ? "Writes fail" : "Requests fail";
+  return `${what} in ${some(names, "region")}: ${message}`;
+}
+
 /** `good` is undefined while a key waits for a normal step. */
-export function verdict(known, ms, isConnected, leaderless = [], shown = undefined) {
+export function verdict(known, ms, isConnected, unhealthy = [], shown = undefined) {
   if (!isConnected) return { good: false, words: "The cluster is unreachable" };
   if (ms < known.fromMs) return { good: false, words: "This time is no longer in the history" };
   const silent = silentAt(known, ms);
   if (silent.length) return { good: false, words: `No response from ${list(silent)}` };
-  if (leaderless.length)
-    return { good: false, words: `No leader in ${some(leaderless, "region")}` };
+  if (unhealthy.length) return { good: false, words: outage(unhealthy) };
   const keys = [shown, ...keysByChange(known)].filter(Boolean);
   const withLevel = (level) => keys.find((life) => statusAt(life, ms).level === level);
   const about = withLevel("problem") ?? withLevel("waiting");

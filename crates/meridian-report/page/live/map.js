@@ -44,7 +44,7 @@ export function liveMap({ api, act, changed }) {
       active.element,
       choices.element,
     ),
-    leaderless: watch.leaderless,
+    unhealthy: watch.unhealthy,
     draw(known, ms, { key, now }) {
       isNow = now;
       active.draw(known, ms, { isNow, refusal });

@@ -7,9 +7,22 @@ export function nodeWatch(api, changed) {
   let regions;
   let newest = new Map();
   let isWanted = false;
+  let unhealthy = [];
+  let isChecking = false;
+
+  /** One check at a time, because it can take seconds under a fault. */
+  async function checkHealth() {
+    if (isChecking) return;
+    isChecking = true;
+    const all = await api.administer("GET", "/health/regions").catch(() => []);
+    unhealthy = all.filter((it) => !it.writes);
+    isChecking = false;
+    changed();
+  }
 
   async function ask() {
     isWanted = false;
+    checkHealth();
     const told = await api.administer("GET", "/regions").catch(() => []);
     regions = new Map(told.map((it) => [it.region, nodesOf(it, newest.get(it.region))]));
     newest = new Map(told.map((it) => [it.region, Math.max(...it.nodes.map(applied))]));
@@ -28,8 +41,7 @@ export function nodeWatch(api, changed) {
       }
       return regions;
     },
-    leaderless: () =>
-      [...(regions ?? [])].flatMap(([name, nodes]) => (nodes.some((it) => it.leads) ? [] : name)),
+    unhealthy: () => unhealthy,
     find: (id) => [...regions.values()].flat().find((it) => it.id === id),
   };
 }

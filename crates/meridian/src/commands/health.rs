@@ -25,17 +25,33 @@ pub async fn run(args: HealthArgs) -> anyhow::Result<()> {
         Some(endpoint) => endpoint,
         None => format!("http://{}", reached(args.listen.address()?)),
     };
-    let health = Cluster::connect_to(&endpoint, None).await?.health().await?;
-    if health.status != "ok" && !args.live {
-        if let Some(message) = health.message {
-            bail!("unhealthy: {}: {message}", health.status);
-        }
-        let regions = [health.regions_without_leader, health.regions_without_seed].concat();
-        match regions.is_empty() {
-            true => bail!("unhealthy: {}", health.status),
-            false => bail!("unhealthy: {} in {}", health.status, regions.join(", ")),
-        }
+    let cluster = Cluster::connect_to(&endpoint, None).await?;
+    let console = Console::new(OutputFormat::Table);
+    if args.live {
+        cluster.check_live().await?;
+        console.say("live");
+        return Ok(());
     }
-    Console::new(OutputFormat::Table).say(if args.live { "live" } else { "healthy" });
-    Ok(())
+    let health = cluster.health().await?;
+    if health.status == "ok" {
+        console.say("healthy");
+        return Ok(());
+    }
+    let regions = health
+        .regions
+        .iter()
+        .filter(|it| it.status == health.status);
+    let regions: Vec<&str> = regions.map(|it| it.region.as_str()).collect();
+    let cause = health
+        .message
+        .map(|it| format!(": {it}"))
+        .unwrap_or_default();
+    match regions.is_empty() {
+        true => bail!("unhealthy: {}{cause}", health.status),
+        false => bail!(
+            "unhealthy: {} in {}{cause}",
+            health.status,
+            regions.join(", ")
+        ),
+    }
 }

@@ -96,6 +96,13 @@ struct Listed {
     reachable: bool,
     ready: bool,
     problem: Option<String>,
+    health: Option<Health>,
+}
+
+#[derive(Deserialize)]
+struct Health {
+    reads: bool,
+    message: Option<String>,
 }
 
 pub async fn run(args: MemberArgs) -> anyhow::Result<()> {
@@ -181,6 +188,7 @@ async fn list(
     for it in &members {
         let state = match (it.ready, it.reachable || it.problem.is_some()) {
             (true, _) => "ready",
+            _ if it.health.as_ref().is_some_and(|it| it.reads) => "read-only",
             (false, true) => "not ready",
             (false, false) => "down",
         };
@@ -194,7 +202,13 @@ async fn list(
         ]);
     }
     console.table(&table);
-    for problem in members.iter().filter_map(|it| it.problem.as_ref()) {
+    let problems = members
+        .into_iter()
+        .filter_map(|it| it.problem.or_else(|| it.health?.message));
+    let mut problems: Vec<String> = problems.collect();
+    // The nodes of a region often have the same one.
+    problems.dedup();
+    for problem in problems {
         console.say(format!("{} {problem}", bad("problem:")));
     }
     console.document(&answer);

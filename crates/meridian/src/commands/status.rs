@@ -9,7 +9,7 @@ use meridian_proto::v1::{Fault, ListFaultsRequest};
 use serde_json::{Value, json};
 
 use crate::cli::ClientArgs;
-use crate::client::RegionStatus;
+use crate::client::{RegionHealth, RegionStatus};
 use crate::console::{Console, bad};
 use crate::failure::EndWith;
 use crate::table::Table;
@@ -21,8 +21,9 @@ pub const ABOUT: &str = "Show the state of each region
 
 Shows the leader, the reachable nodes, the number of injected faults and the clock of each region, \
 then the active faults and the profile. Only members of a region count as its nodes; a node that is \
-no member, or has the wrong root key, is listed with the remedy. A region is down if it has no leader; a partitioned region \
-that has one is up.
+no member, or has the wrong root key, is listed with the remedy. A region is down if a read would \
+fail, and read-only if only a write would. Both are shown with the cause. A region that is only \
+partitioned from the others is up.
 
 To check in CI that a cluster is ready, use `meridian health`: it needs no credentials, and also \
 checks the seed file and the init scripts.
@@ -30,7 +31,7 @@ checks the seed file and the init scripts.
 Exit codes:
   0  every region is up
   1  the cluster cannot be reached
-  3  a region is down";
+  3  a region is down or read-only";
 
 #[derive(Args)]
 pub struct StatusArgs {
@@ -41,8 +42,8 @@ pub struct StatusArgs {
 pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     let cluster = args.client.connect().await?;
+    let health = cluster.health().await?;
     let regions = cluster.status().await?;
-    let unseeded = cluster.health().await?.regions_without_seed;
     let faults = cluster.list_faults(ListFaultsRequest {}).await?.faults;
     let (profile, injected) = profiles::split(&faults);
     console.table(&table(&regions, &injected));
@@ -59,23 +60,38 @@ pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     if let Some(profile) = profile {
         console.say(profiles::line(profile));
     }
-    let is_up = |name: &&String| {
-        regions
-            .iter()
-            .any(|it| it.region == **name && it.leader.is_some())
-    };
-    for region in unseeded.iter().filter(is_up) {
-        console.say(format!("{region} is still loading the seed file"));
+    let unseeded = &health.regions_without_seed;
+    let (mut documents, mut is_down) = (Vec::new(), false);
+    for region in &regions {
+        let name = &region.region;
+        let health = health.regions.iter().find(|it| it.region == *name);
+        documents.push(document(region, health, &faults));
+        if unseeded.contains(name) {
+            console.say(format!("{name} is still loading the seed file"));
+        } else if let Some(outage) = outage(region, health) {
+            console.say(outage);
+            is_down = true;
+        }
     }
-    let documents: Vec<Value> = regions.iter().map(|it| document(it, &faults)).collect();
     console.document(&json!({"regions": documents, "regions_without_seed": unseeded}));
-    let down = regions.iter().filter(|it| it.leader.is_none());
-    let down: Vec<&str> = down.map(|it| it.region.as_str()).collect();
-    if down.is_empty() {
-        return Ok(());
+    match is_down {
+        true => Err(EndWith(EXIT_REGION_DOWN).into()),
+        false => Ok(()),
     }
-    console.say(format!("{} {} (no leader)", bad("down:"), down.join(", ")));
-    Err(EndWith(EXIT_REGION_DOWN).into())
+}
+
+fn outage(region: &RegionStatus, health: Option<&RegionHealth>) -> Option<String> {
+    let name = &region.region;
+    let Some(health) = health else {
+        // A cluster of an earlier release reports only its leaders.
+        return region
+            .leader
+            .is_none()
+            .then(|| format!("{} {name} (no leader)", bad("down:")));
+    };
+    let label = bad(if health.reads { "read-only:" } else { "down:" });
+    let cause = health.message.as_ref()?;
+    Some(format!("{label} {name} ({})\n  {cause}", health.status))
 }
 
 fn table(regions: &[RegionStatus], faults: &[Fault]) -> Table {
@@ -104,8 +120,9 @@ fn time(offset_ms: u64) -> String {
     }
 }
 
-fn document(region: &RegionStatus, faults: &[Fault]) -> Value {
+fn document(region: &RegionStatus, health: Option<&RegionHealth>, faults: &[Fault]) -> Value {
     let mut document = json!(region);
+    document["health"] = json!(health);
     document["faults"] = json!(count(faults, &region.region));
     document
 }

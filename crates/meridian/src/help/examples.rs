@@ -261,7 +261,7 @@ Create the secrets for two regions of three nodes
 meridian secrets create --dir secrets --regions us-east-1,eu-west-1
 
 [meridian health]
-Readiness check: every region has a leader
+Readiness check: every region can read and write
 meridian health
 Liveness check of one node
 meridian health --live --endpoint http://127.0.0.1:4600

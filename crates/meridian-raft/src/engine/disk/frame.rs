@@ -9,12 +9,13 @@ use std::io;
 use serde::{Deserialize, Serialize};
 
 use super::super::Change;
+use crate::GroupId;
 use crate::record::{Ballot, Position, Record, checksum, corrupt, decode};
 
 const MAGIC: &[u8; 4] = b"mlog";
-/// The version that is written. It may hold members with addresses, which a reader of version 1
-/// would take for corruption. There is no version 2 (see `docs/upgrading.md`).
-pub(super) const VERSION: u32 = 3;
+/// The version that is written. Version 3 added the addresses of members, and version 4 the group's
+/// ID. There is no version 2 (see `docs/upgrading.md`).
+pub(super) const VERSION: u32 = 4;
 /// Length of a segment's header.
 pub(super) const HEADER_BYTES: usize = 12;
 /// Length of what precedes a frame's payload.
@@ -41,6 +42,7 @@ pub(super) enum Step {
     Truncate(u64),
     Purge(Position),
     CatchingUp(bool),
+    Group(GroupId),
 }
 
 impl From<&Change> for Step {
@@ -52,6 +54,7 @@ impl From<&Change> for Step {
             Change::Truncate(from) => Step::Truncate(*from),
             Change::Purge(upto) => Step::Purge((*upto).into()),
             Change::CatchingUp(yes) => Step::CatchingUp(*yes),
+            Change::Group(id) => Step::Group(*id),
         }
     }
 }
@@ -76,12 +79,12 @@ pub(super) fn read_header(segment: &[u8]) -> io::Result<Option<u32>> {
         return Ok(None);
     }
     let version = number(&found[4..]);
-    if matches!(version, 1 | VERSION) {
+    if matches!(version, 1 | 3 | VERSION) {
         return Ok(Some(version));
     }
     Err(io::Error::new(
         io::ErrorKind::Unsupported,
-        format!("the log has format {version}, but this release reads formats 1 and {VERSION}"),
+        format!("the log has format {version}, but this release reads formats 1, 3 and {VERSION}"),
     ))
 }
 
@@ -168,5 +171,6 @@ pub(super) fn into_change(step: Step) -> io::Result<Change> {
         Step::Truncate(from) => Change::Truncate(from),
         Step::Purge(upto) => Change::Purge(upto.into()),
         Step::CatchingUp(yes) => Change::CatchingUp(yes),
+        Step::Group(id) => Change::Group(id),
     })
 }

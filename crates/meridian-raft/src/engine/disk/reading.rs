@@ -53,7 +53,7 @@ impl Head {
             }
             Change::Truncate(from) => self.next = self.next.min(*from),
             Change::Purge(upto) => self.next = self.next.max(upto.index + 1),
-            Change::Vote(_) | Change::Committed(_) | Change::CatchingUp(_) => {}
+            Change::Vote(_) | Change::Committed(_) | Change::CatchingUp(_) | Change::Group(_) => {}
         }
         self.state.apply(change.clone())
     }
@@ -76,6 +76,7 @@ impl Head {
         steps.extend(state.purged.map(|id| Step::Purge(id.into())));
         steps.push(Step::Committed(state.committed.map(Into::into)));
         steps.push(Step::CatchingUp(state.catching_up));
+        steps.extend(state.group.map(Step::Group));
         steps
     }
 }

@@ -61,6 +61,7 @@ fn disk_and_memory_agree_on_any_sequence_of_changes() {
                 }
                 2 => batch.push(Change::Vote(Vote::new(round, random(3)))),
                 3 => batch.push(Change::Committed(Some(id(1, 1, random(next + 1))))),
+                4 if random(2) == 0 => batch.push(Change::Group(crate::GroupId::new(random(9)))),
                 4 => batch.push(Change::CatchingUp(random(2) == 0)),
                 _ => {
                     let count = 1 + random(20);
@@ -134,18 +135,18 @@ fn an_unknown_format_and_a_strangers_log_are_refused() {
     fs::write(path, segment).unwrap();
     assert_eq!(
         refused(1),
-        "the log has format 9, but this release reads formats 1 and 3"
+        "the log has format 9, but this release reads formats 1, 3 and 4"
     );
 }
 
-/// The frames of a short log, and its mark. They are the same in versions 1 and 3.
+/// The frames of a short log, and its mark. They are the same in all versions.
 const FRAMES: &str = "100000007b17b1a7000000000000000003000107070707070707070002000600\
                       10000000a33234ab010000000000000003010302000301010100010200000601";
 const MARK: &str = "01000000000000004c00000000000000660de13c";
 
-/// The bytes may never change while the version is 3: disks hold them.
+/// The bytes may never change while the version is 4: disks hold them.
 #[test]
-fn a_log_has_the_bytes_of_version_3() {
+fn a_log_has_the_bytes_of_version_4() {
     let directory = tempfile::tempdir().unwrap();
     let head = Head::new(1, [7; 8]);
     begin(directory.path(), Fsync::ProcessCrash, 1, 0, &head).unwrap();
@@ -156,15 +157,22 @@ fn a_log_has_the_bytes_of_version_3() {
         &[vote, append(0..1, 2), Change::CatchingUp(true)],
     );
     let hex = |name| hex(&fs::read(directory.path().join(name)).unwrap());
-    let (header, zeros) = ("6d6c6f6703000000aef5dfa2", "00".repeat(38));
+    let (header, zeros) = ("6d6c6f670400000017cd083f", "00".repeat(38));
     assert_eq!(hex("0000000001.log"), format!("{header}{FRAMES}{zeros}"));
     assert_eq!(hex("synced"), MARK);
+    let group = frame::Step::Group(crate::GroupId::new(9));
+    assert_eq!(crate::record::encode(&group), [7, 9, 1, 1]);
 }
 
 #[test]
-fn a_log_of_version_1_is_read_and_goes_on_in_a_new_segment() {
+fn a_log_of_an_earlier_version_is_read_and_goes_on_in_a_new_segment() {
+    continue_old_log("6d6c6f6701000000253dd608");
+    continue_old_log("6d6c6f6703000000aef5dfa2");
+}
+
+fn continue_old_log(header: &str) {
     let directory = tempfile::tempdir().unwrap();
-    let old = unhex(&format!("6d6c6f6701000000253dd608{FRAMES}"));
+    let old = unhex(&format!("{header}{FRAMES}"));
     fs::write(path_of(directory.path(), 1), &old).unwrap();
     fs::write(directory.path().join(mark::NAME), unhex(MARK)).unwrap();
     let (mut engine, stored) = open(directory.path());

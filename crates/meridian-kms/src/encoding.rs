@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 /// The version that everything else is written in.
 pub const FORMAT: u8 = 1;
 
-/// The version of the entries and records about seeding, which releases up to 0.2.0 do not know.
-pub(crate) const SEEDING_FORMAT: u8 = 3;
+/// The version of what releases up to 0.2.0 do not know: the steps of seeding, and accounts with
+/// revoked access keys of the seed file.
+pub(crate) const FORMAT_4: u8 = 4;
 
 /// Most entries, facts and records fit into so many bytes, and are written without growing.
 const USUAL_BYTES_MAX: usize = 1000;
@@ -16,9 +17,7 @@ const USUAL_BYTES_MAX: usize = 1000;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// Written by a later release.
-    #[error(
-        "format version {0} is not known; this release reads versions {FORMAT} and {SEEDING_FORMAT}"
-    )]
+    #[error("format version {0} is not known; this release reads versions {FORMAT} and {FORMAT_4}")]
     Version(u8),
     /// Damaged, or never ours.
     #[error("not a {what}: {error}")]
@@ -63,7 +62,7 @@ pub(crate) fn decode<T: for<'de> Deserialize<'de>>(
 /// What follows the version; nothing if there is none, which nobody can read.
 pub(crate) fn without_version(bytes: &[u8]) -> Result<&[u8], FormatError> {
     match bytes.split_first() {
-        Some((&(FORMAT | SEEDING_FORMAT), rest)) => Ok(rest),
+        Some((&(FORMAT | FORMAT_4), rest)) => Ok(rest),
         Some((&version, _)) => Err(FormatError::Version(version)),
         None => Ok(bytes),
     }

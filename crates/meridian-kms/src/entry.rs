@@ -116,7 +116,7 @@ impl Entry {
     /// The form that goes into the log.
     pub fn encode(&self) -> Vec<u8> {
         match self.change {
-            Change::Seeded(_) => encoding::encode_as(encoding::SEEDING_FORMAT, self),
+            Change::Seeded(_) => encoding::encode_as(encoding::FORMAT_4, self),
             _ => encoding::encode(self),
         }
     }
@@ -192,11 +192,11 @@ mod tests {
         assert_eq!(error, FormatError::Version(2));
         assert_eq!(
             error.to_string(),
-            "format version 2 is not known; this release reads versions 1 and 3"
+            "format version 2 is not known; this release reads versions 1 and 4"
         );
         assert!(matches!(
-            Region::from_records([("R", b"\x04other")].into_iter()),
-            Err(FormatError::Version(4))
+            Region::from_records([("R", b"\x05other")].into_iter()),
+            Err(FormatError::Version(5))
         ));
     }
 

@@ -210,7 +210,7 @@ fn an_old_log_comes_to_the_state_that_it_always_came_to() {
 }
 
 #[test]
-fn entries_and_records_about_seeding_have_version_3() {
+fn entries_and_records_about_seeding_have_version_4() {
     const KEY: &str = "111122223333/1234abcd-12ab-34cd-56ef-1234567890ab";
     let empty = Region::new(fixture::region(STORED[0]));
     let mut seeded = empty.clone();
@@ -218,13 +218,13 @@ fn entries_and_records_about_seeding_have_version_3() {
         &format!(r#"{{"Key":{{"key":"{KEY}","digest":"0a"}}}}"#),
         r#""File""#,
     ] {
-        let line = format!(r#"<3>{{"at":1,"leader":0,"change":{{"Seeded":{step}}}}}"#);
+        let line = format!(r#"<4>{{"at":1,"leader":0,"change":{{"Seeded":{step}}}}}"#);
         let entry = Entry::decode(&bytes(&line)).unwrap();
         assert_eq!(readable(&entry.encode()), line);
         seeded.apply(&entry);
     }
     let stored = records(&seeded);
-    assert_eq!(stored[1..], ["d\t<3>true", &format!("d{KEY}\t<3>\"0a\"")]);
+    assert_eq!(stored[1..], ["d\t<4>true", &format!("d{KEY}\t<4>\"0a\"")]);
     assert!(region(&stored).unwrap() == seeded);
     fixture::check_records(&fixture::store(seeded), &empty);
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::unique_ids::split_session;
 use super::{EntityKind, Issued, aws_managed, ids};
+use crate::encoding::{FORMAT, FORMAT_4};
 use crate::time::Timestamp;
 
 /// What IAM has of an account. Of two values the greater one is newer.
@@ -178,6 +179,14 @@ impl ManagedPolicy {
 }
 
 impl Account {
+    /// The version of its record. An earlier release would let a revoked access key work again.
+    pub(crate) fn format(&self) -> u8 {
+        match self.revoked_seeded_keys.is_empty() {
+            true => FORMAT,
+            false => FORMAT_4,
+        }
+    }
+
     /// The user or the role of a session that a principal is. The ARN of a role is the role.
     pub(crate) fn entity(&self, principal: &Principal) -> Option<&Entity> {
         match &principal.kind {

@@ -32,7 +32,8 @@ use serde_json::{Error, from_str};
 
 use super::{Position, Region, SeedDigest, Seeded};
 use crate::arn::RegionName;
-use crate::encoding::{FormatError, SEEDING_FORMAT, encode, encode_as, without_version};
+use crate::encoding::{FORMAT_4, FormatError, encode, encode_as, without_version};
+use crate::identity::Account;
 use crate::key::Key;
 use crate::key_set::Gone;
 use crate::key_store::CustomKeyStore;
@@ -102,7 +103,8 @@ impl Region {
         compare_seeded(&old.seeded, seeded, each);
         compare_feeds(&comparable(&old.feeds), &comparable(feeds), each);
         compare(&old.gone, gone, named(GONE), encode, each);
-        compare(&old.accounts, accounts, named(ACCOUNT), encode, each);
+        let account = |it: &Arc<Account>| encode_as(it.format(), it);
+        compare(&old.accounts, accounts, named(ACCOUNT), account, each);
         compare(&old.keys, keys, named(KEY), key_and_policy, each);
         let (old_leaders, leaders) = (&old.history.leaders, &history.leaders);
         compare(old_leaders, leaders, leader_key, encode, each);
@@ -268,10 +270,10 @@ fn compare<K: Ord, V: PartialEq>(
 
 fn compare_seeded(old: &Seeded, new: &Seeded, each: Each<'_>) {
     if old.has_finished != new.has_finished {
-        let value = new.has_finished.then(|| encode_as(SEEDING_FORMAT, &true));
+        let value = new.has_finished.then(|| encode_as(FORMAT_4, &true));
         each(vec![SEEDED], value);
     }
-    let value = |digest: &SeedDigest| encode_as(SEEDING_FORMAT, digest);
+    let value = |digest: &SeedDigest| encode_as(FORMAT_4, digest);
     compare(&old.keys, &new.keys, named(SEEDED), value, each);
 }
 

@@ -74,7 +74,7 @@ fn the_region_that_is_to_become_the_primary_has_to_allow_it_too() {
     let denied = PreflightAnswer {
         state: Some(KeyState::Disabled),
         denied: Some("nobody may".into()),
-        is_missing: false,
+        ..PreflightAnswer::default()
     };
     let root = us.caller.clone();
     let answer = us.call_asking(update.clone(), |question| {

@@ -92,6 +92,10 @@ def test_a_region_reads_while_its_disks_are_full_and_writes_when_there_is_room(m
         )
         for _ in range(20):
             client.call(EU, "Encrypt", KeyId=key, Plaintext="aGk=")
+            client.call(EU, "DescribeKey", KeyId=key)
+        for machine in machines.of(EU):
+            status, page = machine.get("/ready")
+            assert status == 503 and '"status":"disk full","reads":true' in page
         assert all(it.runs() for it in machines.of(EU))
     wait("writes", lambda: impatient.answers(EU, "UpdateKeyDescription", **described), 30)
     for machine in machines.of(EU):

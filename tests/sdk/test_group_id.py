@@ -166,4 +166,5 @@ def test_a_new_region_does_not_take_over_iam(processes, is_running):
     eu.configure([eu, us]).start()
     wait_until_ready(eu)
     for node in eu, us:
+        assert (node.data_dir / "iam-region").read_text() == f"meridian-iam-region-v1 {EU}\n"
         assert {it["UserName"] for it in iam(node).list_users()["Users"]} == {"old", "new"}

@@ -452,7 +452,7 @@ fn the_help_has_groups_and_examples() {
         ("chaos -h", "\nNode fault commands:\n  crash "),
         ("chaos cut --help", "\n  meridian chaos cut eu-west-1\n"),
         ("help key create", "\nExamples:\n  # "),
-        ("status --help", "\n  3  a region is down\n"),
+        ("status --help", "\n  3  a region is down or read-only\n"),
     ] {
         let output = meridian(&words(arguments)).output().unwrap();
         let help = String::from_utf8(output.stdout).unwrap();

@@ -73,7 +73,7 @@ const PROOFS: [(&str, &str, &str); 21] = [
     (
         "log segment",
         "crates/meridian-raft/src/engine/disk/tests.rs",
-        "a_log_has_the_bytes_of_version_3",
+        "a_log_has_the_bytes_of_version_4",
     ),
     (
         "history",

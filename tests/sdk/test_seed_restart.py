@@ -69,7 +69,7 @@ def test_a_snapshot_keeps_every_change(used, tmp_path):
 
 
 def test_the_stored_digest_of_an_entry_never_changes(used, tmp_path):
-    record = f'd{ACCOUNT}/{IDS["moved"]}.{{8}}\x03"(\\w+)"'.encode()
+    record = f'd{ACCOUNT}/{IDS["moved"]}.{{8}}\x04"(\\w+)"'.encode()
     digests = re.findall(record, (tmp_path / "saved").read_bytes(), re.DOTALL)
     assert digests == [b"0e418b8bea769ac6cd7afabfc74aa464"] * 2
 

@@ -139,6 +139,40 @@ def test_a_region_that_grew_from_one_node_does_not_split(processes):
     assert_remedy_works(one, nodes, expected)
 
 
+@pytest.mark.slow
+def test_an_exclusion_outlasts_a_restart_and_spares_the_larger_group(processes):
+    one, two = processes.nodes(US, 1, 2)
+    one.configure([one]).start()
+    add_keys(one, 1)
+    two.configure([one, two], joins=True).start()
+    one.command("member", "add", two.name, "--peer-address", two.peer_address)
+    one.wipe()
+    one.start()
+    eventually(one.readiness, WRONG_GROUP)
+    assert two.readiness() == "no leader"
+    two.kill()
+    one.kill()
+    one.start()
+    assert one.readiness() == WRONG_GROUP and "This node has 0 keys" in one.log
+    one.kill()
+    (one.data_dir / "raft/other-group").unlink()
+    one.start()
+    assert keys(one) == set()
+
+
+@pytest.mark.slow
+def test_a_leftover_node_does_not_stop_a_smaller_restored_region(nodes):
+    one, two, three = nodes
+    file = save(one, "backup")
+    two.kill()
+    three.kill()
+    restore(file, one.configure([one]))
+    start(one, three)
+    eventually(lambda: one.log, lambda log: "rejected a node of another Raft group" in log)
+    assert "in another Raft group" in three.page("/ready")[1]["message"]
+    assert len(add_keys(one, 1)) == 2
+
+
 def iam(node):
     credentials = {"aws_access_key_id": ACCOUNT, "aws_secret_access_key": "any"}
     return boto3.client("iam", US, endpoint_url=node.endpoint, **credentials)
@@ -153,13 +187,10 @@ def test_a_new_region_does_not_take_over_iam(processes, is_running):
     iam(eu).create_user(UserName="old")
     if not is_running:
         eu.stop()
-        us.configure([eu, us]).start()
-        eu.configure([eu, us]).spawn()
-        assert eu.exit_code() == 1 and "delete the file `iam-region`" in eu.log
-        us.stop()
-        (us.data_dir / "iam-region").unlink()
-        eu.start()
     us.configure([eu, us]).start()
+    if not is_running:
+        eu.configure([eu, us]).start()
+        eventually(lambda: us.log, lambda log: f"IAM writes now go to {EU}" in log)
     wait_until_ready(us, eu)
     iam(us).create_user(UserName="new")
     eu.stop()

@@ -32,6 +32,7 @@ CASES = {
     "full disks": (["fill-disk R"], READ_ONLY, "is full"),
     "the followers' full disks": (["fill-disk A", "fill-disk B"], READ_ONLY, "is full"),
     "a full disk and a crash": (["fill-disk A", "crash B"], READ_ONLY, "is full"),
+    "the leader's full disk and a crash": (["fill-disk L", "crash B"], READ_ONLY, "is full"),
     "crashed followers": (["crash A", "crash B"], DOWN, "are down"),
     "paused followers": (["pause A", "pause B"], DOWN, "paused"),
     "followers that are cut off": (["cut A", "cut B"], DOWN, "cut off"),

@@ -25,7 +25,7 @@ use openraft::RaftMetrics;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 
 use crate::engine::Change;
-use crate::initial_state::COVERS;
+use crate::initial_state::{COVERS, NOBODY};
 use crate::log_store::Log;
 use crate::node::Raft;
 use crate::recovery::GroupPosition;
@@ -76,10 +76,10 @@ impl CatchUp {
         // A founder writes its first vote before it has met anybody, and adopts the next from
         // an answer: only an election that it won shows that the disk is the old one. Others
         // write none before they are asked.
-        let promised = !is_restored
-            && log.vote().is_some_and(|vote| {
-                !is_founder || vote.committed && vote.leader_id.node_id == config.node_id
-            });
+        let vote = log.vote().filter(|it| it.leader_id.node_id != NOBODY);
+        let promised = vote.is_some_and(|vote| {
+            !is_founder || vote.committed && vote.leader_id.node_id == config.node_id
+        });
         let knows_nothing = log.last().is_none_or(|last| last.index == start);
         Self {
             node_id: config.node_id,

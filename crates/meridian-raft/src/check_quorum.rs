@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use futures::future::join;
+use futures::future::{join, join_all};
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use tokio::time::Instant;
@@ -134,9 +134,21 @@ impl CheckQuorum {
         let quorum_responds = is_quorum(voters, responds);
         let silent = states.keys().copied().filter(|node| !responds(*node));
         let might_be_ready = |node| !responds(node) || states[&node] == MemberState::Ready;
+        let is_peer = |node| node != self.prober.node_id;
+        let mut stops_appends = is_quorum(voters, |it| is_peer(it) && might_be_ready(it));
+        if stops_appends && quorum_responds {
+            // Reads still work. Any majority that could also write has a node that responds here.
+            let ready = states
+                .iter()
+                .filter(|(node, it)| is_peer(**node) && **it == MemberState::Ready);
+            let asked: Vec<_> = ready
+                .map(|(node, _)| self.prober.peer_has_quorum(*node, voters))
+                .collect();
+            stops_appends = join_all(asked).await.iter().any(|it| *it != Some(false));
+        }
         Some(QuorumLoss {
             unreachable: silent.filter(|_| !quorum_responds).collect(),
-            stops_appends: is_quorum(voters, |it| it != self.prober.node_id && might_be_ready(it)),
+            stops_appends,
             waits_for_disk_space: quorum_responds
                 && states.values().any(|it| *it == MemberState::DiskFull),
         })

@@ -43,6 +43,11 @@ impl GroupId {
         self.nonce.is_none() && self != GroupId::UPGRADED
     }
 
+    /// Whether it comes from [`GroupId::new`].
+    pub(crate) fn is_new(self) -> bool {
+        self.nonce == Some(NonZeroU64::MIN)
+    }
+
     pub(crate) fn matches(self, other: GroupId) -> bool {
         let nonces = self.nonce.zip(other.nonce);
         self.origin == other.origin && nonces.is_none_or(|(own, other)| own == other)

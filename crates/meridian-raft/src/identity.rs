@@ -1,11 +1,12 @@
 //! Which group this node belongs to, and which of its peers belong to another.
 //!
 //! Two groups never exchange votes or entries. A mismatch does not say which of them the operator
-//! wants, so a node stops serving only if the other side is the larger one.
+//! wants, so a node stops serving only if the other side is at least as large.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::num::NonZeroU64;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -15,12 +16,17 @@ use crate::log_store::Log;
 use crate::node::Raft;
 use crate::runtime::watch;
 use crate::types::Data;
+use crate::wire::kind;
 use crate::writer::{Waiter, Writer};
 use crate::{GroupConfig, GroupId, NodeId, Status};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
+/// Keeps an exclusion across restarts. It is in the node's directory, and holds the peer's node ID.
+const CLAIM_FILE: &str = "other-group";
+
 pub(crate) struct Identity {
+    claim_file: Option<PathBuf>,
     node_id: NodeId,
     log: Log,
     writer: Writer,
@@ -36,20 +42,30 @@ struct State {
     stored: Option<GroupId>,
     current: Option<GroupId>,
     voters: BTreeSet<NodeId>,
-    /// Peers whose last message was from another group.
-    mismatched: BTreeSet<NodeId>,
+    /// Peers whose last message was from another group, with its number of voters.
+    mismatched: BTreeMap<NodeId, usize>,
     /// A node of a larger group that has this node as a member.
     claimed_by: Option<NodeId>,
 }
 
 impl Identity {
-    pub(crate) fn new(node_id: NodeId, stored: Option<GroupId>, log: Log, writer: Writer) -> Self {
+    pub(crate) fn new(
+        config: &GroupConfig,
+        stored: Option<GroupId>,
+        log: Log,
+        writer: Writer,
+    ) -> Self {
+        let claim_file = config.directory.as_ref().map(|it| it.join(CLAIM_FILE));
+        let read = |path: &Path| std::fs::read_to_string(path).ok()?.trim().parse().ok();
+        let claimed_by = claim_file.as_deref().and_then(read);
         Identity {
-            node_id,
+            claim_file,
+            node_id: config.node_id,
             log,
             writer,
             state: Mutex::new(State {
                 stored,
+                claimed_by,
                 ..State::default()
             }),
             writing: tokio::sync::Mutex::default(),
@@ -89,28 +105,54 @@ impl Identity {
             state.mismatched.remove(&message.sender);
             return true;
         };
-        if state.mismatched.insert(message.sender) {
+        if state
+            .mismatched
+            .insert(message.sender, message.voters)
+            .is_none()
+        {
             let (node, peer) = (self.node_id, message.sender);
             tracing::error!(node, peer, %own, %other, "rejected a node of another Raft group");
         }
         false
     }
 
-    /// Notes that another group has asked for this node's vote, or sent it entries. The result
-    /// lasts until the node stops: it must not serve again just because that group is cut off.
-    pub(crate) fn note_claim(&self, message: Envelope) {
+    /// Notes a request from another group. If that group is larger and has this node as a member,
+    /// the node must not serve again just because the group is cut off.
+    pub(crate) fn note_claim(&self, message: Envelope, kind: u32) {
         let mut state = self.state();
-        if !state.voters.contains(&message.sender) && message.voters > state.voters.len() {
-            state.claimed_by.get_or_insert(message.sender);
+        let is_claim = match kind {
+            kind::APPEND | kind::HEARTBEAT | kind::SNAPSHOT => true,
+            kind::MEMBERS => false,
+            // A restore is deliberate, and a leftover node without a majority must not undo it.
+            _ => state.current.is_some_and(GroupId::is_new),
+        };
+        let is_larger =
+            !state.voters.contains(&message.sender) && message.voters > state.voters.len();
+        if !is_claim || !is_larger || state.claimed_by.is_some() {
+            return;
+        }
+        state.claimed_by = Some(message.sender);
+        drop(state);
+        if let Some(path) = &self.claim_file
+            && let Err(error) = std::fs::write(path, format!("{}\n", message.sender))
+        {
+            tracing::warn!(%error, "cannot write {}", path.display());
         }
     }
 
     /// See [`Status::excluded_by`].
     pub(crate) fn excluded_by(&self) -> Vec<NodeId> {
         let state = self.state();
-        let others = state.mismatched.intersection(&state.voters);
-        match 2 * others.clone().count() >= state.voters.len().max(1) {
-            true => others.copied().collect(),
+        let size = state.voters.len();
+        let others = || {
+            state
+                .mismatched
+                .iter()
+                .filter(|(it, _)| state.voters.contains(it))
+        };
+        let loses_a_tie = others().any(|(_, other_size)| *other_size >= size);
+        match 2 * others().count() + usize::from(loses_a_tie) > size {
+            true => others().map(|(node, _)| *node).collect(),
             false => state.claimed_by.into_iter().collect(),
         }
     }

@@ -69,8 +69,8 @@ impl Inbox {
         let mut response = Bytes::new();
         if self.identity.accepts(envelope) {
             response = self.dispatch(kind, payload, envelope.group).await?;
-        } else if kind != kind::MEMBERS {
-            self.identity.note_claim(envelope);
+        } else {
+            self.identity.note_claim(envelope, kind);
         }
         Ok(self.identity.envelope().wrap(response))
     }
@@ -96,6 +96,10 @@ impl Inbox {
             kind::PROBE => {
                 question::<()>(&payload)?;
                 answer(self.prober.own_state())
+            }
+            kind::PROBE_QUORUM => {
+                let voters: Vec<_> = question(&payload)?;
+                answer(self.prober.probe(&voters).await.is_ok())
             }
             _ => Err(HandleError::Malformed(format!("unknown kind {kind}"))),
         }
@@ -238,7 +242,8 @@ impl Inbox {
             .on_vote(&self.raft, &request)
             .await
             .map_err(failed)?;
-        let response = if self.catch_up.is_behind() {
+        // Saving a vote on a full disk would block the core.
+        let response = if self.catch_up.is_behind() || self.writer.is_full() {
             VoteResponse::new(self.own_vote(), self.log.last(), false)
         } else if only_asking {
             self.raft.pre_vote(request).await.map_err(ended)?

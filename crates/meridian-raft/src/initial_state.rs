@@ -19,6 +19,9 @@ use crate::{GroupConfig, GroupId, Memory, State};
 /// has content.
 pub(crate) const COVERS: u64 = 2;
 
+/// The candidate in the vote of a restored node that has not voted yet. Node IDs start at 1.
+pub(crate) const NOBODY: u64 = 0;
+
 impl GroupConfig {
     /// Discards everything that this node has stored, and stores `state` instead. Do this for every
     /// member, with the same state and ID, while none of them runs. Blocks on the disk.
@@ -43,13 +46,13 @@ impl GroupConfig {
             },
             state: Arc::new(state),
         };
-        let term = match id.is_newly_restored() {
-            true => term_of_restore(),
-            false => leader_id.term,
+        let vote = match id.is_newly_restored() {
+            true => Vote::new(term_of_restore(), NOBODY),
+            false => Vote::new(leader_id.term, leader_id.node_id),
         };
         let log = [
             Change::Group(id),
-            Change::Vote(Vote::new(term, leader_id.node_id)),
+            Change::Vote(vote),
             Change::Committed(Some(last)),
             Change::Purge(last),
         ];
@@ -78,5 +81,5 @@ impl GroupConfig {
 fn term_of_restore() -> u64 {
     const START_OF_2026_S: u64 = 1_767_225_600;
     let now_s = UNIX_EPOCH.elapsed().map_or(0, |it| it.as_secs());
-    now_s.saturating_sub(START_OF_2026_S).max(1)
+    now_s.saturating_sub(START_OF_2026_S).max(2)
 }

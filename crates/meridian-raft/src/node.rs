@@ -124,7 +124,7 @@ impl Node {
             snapshots.keep(Arc::clone(start));
         }
 
-        let identity = Identity::new(config.node_id, group, log.clone(), writer.clone());
+        let identity = Identity::new(&config, group, log.clone(), writer.clone());
         let identity = Arc::new(identity);
         let (applied_sender, applied) = watch::channel(0);
         let (due_sender, due) = watch::channel(false);

@@ -71,6 +71,19 @@ impl Prober {
         Err(states)
     }
 
+    /// The result of [`Prober::probe`] at a peer, if it responds.
+    pub(crate) async fn peer_has_quorum(
+        &self,
+        peer: NodeId,
+        voters: &[BTreeSet<NodeId>],
+    ) -> Option<bool> {
+        let (payload, timeout) = (encode_versioned(&voters).into(), self.timeout * 2);
+        let call = self
+            .transport
+            .call(peer, kind::PROBE_QUORUM, payload, timeout);
+        decode_versioned(&tokio::time::timeout(timeout, call).await.ok()?.ok()?).ok()
+    }
+
     async fn probe_one(&self, node: NodeId) -> (NodeId, MemberState) {
         if node == self.node_id {
             return (node, self.own_state());

@@ -55,7 +55,12 @@ fn stores(
         Arc::clone(&snapshots),
         Compaction::default(),
         watch::Sender::new(false),
-        Arc::new(Identity::new(1, None, log.clone(), writer.clone())),
+        Arc::new(Identity::new(
+            &crate::GroupConfig::new(1, [1]),
+            None,
+            log.clone(),
+            writer.clone(),
+        )),
     );
     Ok((LogStore::new(log, snapshots, writer), machine))
 }

@@ -24,6 +24,8 @@ pub(crate) mod kind {
     pub(crate) const PROBE: u32 = 8;
     /// An empty append whose response confirms the leader, but not that any entry is durable.
     pub(crate) const HEARTBEAT: u32 = 9;
+    /// Asks whether the node reaches a majority of the given voters that can take entries.
+    pub(crate) const PROBE_QUORUM: u32 = 10;
 }
 
 /// Entries for a follower; none is a heartbeat.

@@ -79,6 +79,7 @@ pub fn describe(region: &RegionName, states: &NoQuorum) -> String {
     }
     let causes = by_state.into_iter().filter_map(|(state, nodes)| {
         let is = if nodes.len() == 1 { "is" } else { "are" };
+        let is_majority = 2 * nodes.len() > states.len();
         let nodes = node_names(region, &nodes);
         Some(match state {
             MemberState::Ready => return None,
@@ -86,6 +87,10 @@ pub fn describe(region: &RegionName, states: &NoQuorum) -> String {
             MemberState::DiskFull => format!("the data volume of {nodes} is full"),
             MemberState::DiskFailing => format!("fsync fails on {nodes}"),
             MemberState::DiskStalled => format!("the disk of {nodes} is too slow"),
+            MemberState::CatchingUp if is_majority => format!(
+                "{nodes} must first get the log from a leader, and too few nodes have it to elect \
+                 one (stop all nodes of the region, and restore each from one snapshot)"
+            ),
             MemberState::CatchingUp => format!("{nodes} must first get the log from a leader"),
             MemberState::Down => format!("{nodes} {is} down or unreachable"),
             MemberState::NoResponse => format!(

@@ -58,7 +58,8 @@ fn problem(node: &RaftNode, members: &Members) -> Option<NodeProblem> {
     let name: &NodeName = check.node();
     let status = node.group.status();
     if !status.excluded_by.is_empty() {
-        return Some(node_problem::other_group(name, &status.excluded_by));
+        let keys = node.view.applied().keys().len();
+        return Some(node_problem::other_group(name, keys, &status.excluded_by));
     }
     let has_data = status.last_log > 0;
     let voters = node.directory.nodes(&node.region);

@@ -189,9 +189,11 @@ impl Directory {
         self.original_home.get().unwrap_or(&self.home)
     }
 
-    /// Call it before the node starts, if the cluster existed before.
+    /// The first region that differs from the configuration's choice stays.
     pub fn keep_home(&self, region: RegionName) {
-        self.original_home.get_or_init(|| region);
+        if region != self.home {
+            self.original_home.get_or_init(|| region);
+        }
     }
 
     /// The voters of a region.

@@ -47,15 +47,16 @@ pub fn foreign(node: &NodeName) -> NodeProblem {
     }
 }
 
-pub fn other_group(node: &NodeName, peers: &[NodeId]) -> NodeProblem {
+pub fn other_group(node: &NodeName, keys: usize, peers: &[NodeId]) -> NodeProblem {
     NodeProblem {
         status: "wrong Raft group".to_owned(),
         message: format!(
             "{node} belongs to another Raft group than {}, because one side was restored or \
-             created separately. To keep the other side's data, stop this node, move its data \
-             directory away, and start it with `--joins true` and all nodes in its configuration. \
-             To use a snapshot, stop all nodes of the region, and restore each from the same file \
-             with the same list of nodes",
+             created separately. This node has {keys} keys. To keep the other side's data, stop \
+             this node, move its data directory away, and start it with `--joins true` and all \
+             nodes in its configuration. To keep this node's data, stop the other side, delete \
+             `raft/other-group` in the data directory if it exists, and restart this node. To use \
+             a snapshot, restore all nodes of the region from the same file",
             node_names(&node.region, peers)
         ),
     }

@@ -11,6 +11,7 @@ use crate::disk::members_file;
 use crate::members::exchange::{self, Announcements};
 use crate::members::follow;
 use crate::peers::directory::Directory;
+use crate::process::iam_region;
 use crate::state::raft_node::RaftNode;
 use crate::topology::members::Source;
 use crate::topology::node_name::node_name;
@@ -48,6 +49,11 @@ pub fn spawn_tasks(
 ) {
     tasks.spawn(follow::run(node.clone()));
     tasks.spawn(exchange::run(node.clone(), announcements));
+    tasks.spawn(iam_region::confirm(
+        node.directory.clone(),
+        node.region.clone(),
+        config.data_dir.clone(),
+    ));
     if let Some(data_dir) = &config.data_dir {
         tasks.spawn(follow::save(node.directory.clone(), data_dir.clone()));
     }

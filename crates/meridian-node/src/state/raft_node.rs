@@ -203,7 +203,13 @@ impl RaftNode {
     /// The last index of the leader's log, after a majority has confirmed that it leads.
     pub async fn read_index(&self, deadline: Instant) -> Option<u64> {
         match self.leader(deadline).await? {
-            leader if leader == self.id => self.group.read_index().await.ok(),
+            leader if leader == self.id => {
+                // A core that waits for its disk has no timeout of its own.
+                tokio::time::timeout_at(deadline, self.group.read_index())
+                    .await
+                    .ok()?
+                    .ok()
+            }
             leader => self.ask_read_index(leader, deadline).await,
         }
     }

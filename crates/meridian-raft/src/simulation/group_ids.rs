@@ -6,10 +6,12 @@ use tokio::time::sleep;
 
 use super::cluster::Cluster;
 use super::dice;
+use super::faults::both_ways;
+use super::machine::ListMachine;
 use super::run::{conclude, tell};
 use super::stories::append;
-use crate::GroupId;
 use crate::engine::Change;
+use crate::{Fsync, GroupConfig, GroupId, Machine as _};
 
 #[test]
 fn logs_without_an_id_agree_on_one_despite_power_failures() {
@@ -46,6 +48,36 @@ fn logs_without_an_id_agree_on_one_despite_power_failures() {
             let id = |node| cluster.running(node).unwrap().group.status().group.unwrap();
             assert!(id(1).nonce.is_some(), "seed {seed}");
             assert_eq!([id(2), id(3)], [id(1); 2], "seed {seed}");
+        });
+        assert_eq!(report.violation, None, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_restored_group_survives_a_crash_during_its_first_election() {
+    for seed in 0..30 {
+        let report = tell(seed, false, async {
+            let cluster = Cluster::new([1, 2, 3].into(), None);
+            for node in 1..=3 {
+                let mut config = GroupConfig::new(node, 1..=3);
+                config.directory = Some(cluster.disk(node).directory());
+                config.fsync = Fsync::ProcessCrash;
+                let empty = ListMachine::new(node, None, Default::default()).state();
+                config.replace_storage(empty, GroupId::restored(7)).unwrap();
+                cluster.start(node);
+            }
+            let slow = both_ways(&[1, 2, 3], &[1, 2, 3])
+                .into_iter()
+                .map(|way| (way, 50));
+            cluster.network.weather().latency_ms.extend(slow);
+            while cluster.leader().is_none() {
+                sleep(Duration::from_millis(1)).await;
+            }
+            sleep(Duration::from_millis(dice::between(0, 200))).await;
+            (1..=3).for_each(|node| cluster.kill(node, false));
+            sleep(Duration::from_secs(1)).await;
+            (1..=3).for_each(|node| cluster.start(node));
+            conclude(&cluster).await;
         });
         assert_eq!(report.violation, None, "seed {seed}");
     }

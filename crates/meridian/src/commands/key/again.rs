@@ -112,7 +112,8 @@ async fn fill_all(
 /// Whether no material is missing, and every region knows that.
 fn is_whole(regions: &[String], set: &KeySet) -> bool {
     let mut materials = set.materials();
-    gaps(regions, set).is_empty()
+    regions.iter().all(|it| set.at(it).is_some())
+        && gaps(regions, set).is_empty()
         && materials.all(|it| it.key_material_state != PENDING_IMPORT_AND_ROTATION)
 }
 
@@ -181,6 +182,16 @@ mod tests {
     use super::*;
     use crate::key_set::CURRENT;
     use crate::key_set::tests::state;
+
+    #[test]
+    fn a_region_whose_stream_is_being_reopened_is_waited_for() {
+        let regions = ["us", "eu"].map(str::to_owned);
+        let mut set = KeySet::default();
+        set.learn("us", state(&[("m1", CURRENT, true)]));
+        assert!(!is_whole(&regions, &set));
+        set.learn("eu", state(&[("m1", CURRENT, true)]));
+        assert!(is_whole(&regions, &set));
+    }
 
     #[test]
     fn a_material_is_missing_where_a_region_knows_it_and_does_not_hold_it() {

@@ -36,7 +36,8 @@ pub struct GroupConfig {
     /// Shortest silence after which a follower stands for election, and the timeout of each message.
     /// Default 600 ms.
     pub election_timeout_min: Duration,
-    /// Longest silence after which a follower stands for election. Default 1200 ms.
+    /// Longest silence after which a follower stands for election. It is also the leader's lease,
+    /// which must outlast two round trips. Default 1100 ms.
     pub election_timeout_max: Duration,
     /// Stand for election as soon as the node has started, without waiting for a time-out, so
     /// that a restarted group has a leader at once. At most one node of a group should. Default:
@@ -71,7 +72,7 @@ impl GroupConfig {
             memory: Memory::default(),
             heartbeat: Duration::from_millis(100),
             election_timeout_min: Duration::from_millis(600),
-            election_timeout_max: Duration::from_millis(1200),
+            election_timeout_max: Duration::from_millis(1100),
             quiescence: None,
             state_store: None,
             fsync: Fsync::Durable,

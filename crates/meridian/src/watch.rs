@@ -59,7 +59,11 @@ impl Watch {
         let (sender, news) = mpsc::channel(64);
         let mut streams = JoinSet::new();
         for region in regions {
-            streams.spawn(follow(region.clone(), key_id.to_owned(), sender.clone()));
+            // Its own connection, so that a reset of a write does not make the region look silent.
+            let region = cluster
+                .region(region.name())
+                .unwrap_or_else(|_| region.clone());
+            streams.spawn(follow(region, key_id.to_owned(), sender.clone()));
         }
         Self {
             cluster: cluster.clone(),

@@ -24,7 +24,7 @@ use crate::{
     TransferError, Transport,
 };
 
-const DISK_SPACE_POLL: Duration = Duration::from_millis(50);
+const PROPOSAL_POLL: Duration = Duration::from_millis(50);
 
 /// A running node of a group. Clones are cheap and name the same node; it runs until
 /// [`stop`](Node::stop), not until the last clone is dropped. All that does not depend on what the
@@ -108,9 +108,8 @@ impl Node {
             if self.is_stopping() {
                 return Err(ProposeError::Stopped);
             }
-            // More entries would fill the writer's queue, which blocks the core and so all reads.
-            while self.waits_for_disk_space() && !self.is_stopping() {
-                tokio::time::sleep(DISK_SPACE_POLL).await;
+            while (self.waits_for_disk_space() || self.waits_for_nonce()) && !self.is_stopping() {
+                tokio::time::sleep(PROPOSAL_POLL).await;
             }
             if self.is_excluded() {
                 return Err(ProposeError::NotLeader { leader: None });
@@ -138,6 +137,13 @@ impl Node {
         })
     }
 
+    /// A node that had writes but no nonce would be accepted by a later restore of the same file.
+    fn waits_for_nonce(&self) -> bool {
+        let id = self.inbox.identity.id();
+        id.is_some_and(|it| it.nonce.is_none()) && self.status().is_leader()
+    }
+
+    /// More entries would fill the writer's queue, which blocks the core and so all reads.
     fn waits_for_disk_space(&self) -> bool {
         let vote = self.inbox.log.vote();
         vote.is_some_and(|it| self.sources.quorum.loss(&it).waits_for_disk_space)

@@ -1,5 +1,6 @@
 //! The nodes of a group agree on its ID, whatever happens while they do.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
@@ -7,7 +8,7 @@ use tokio::time::sleep;
 use super::cluster::Cluster;
 use super::dice;
 use super::faults::both_ways;
-use super::machine::ListMachine;
+use super::machine::{ListMachine, entry};
 use super::run::{conclude, tell};
 use super::stories::append;
 use crate::engine::Change;
@@ -57,15 +58,7 @@ fn logs_without_an_id_agree_on_one_despite_power_failures() {
 fn a_restored_group_survives_a_crash_during_its_first_election() {
     for seed in 0..30 {
         let report = tell(seed, false, async {
-            let cluster = Cluster::new([1, 2, 3].into(), None);
-            for node in 1..=3 {
-                let mut config = GroupConfig::new(node, 1..=3);
-                config.directory = Some(cluster.disk(node).directory());
-                config.fsync = Fsync::ProcessCrash;
-                let empty = ListMachine::new(node, None, Default::default()).state();
-                config.replace_storage(empty, GroupId::restored(7)).unwrap();
-                cluster.start(node);
-            }
+            let cluster = start_restored();
             let slow = both_ways(&[1, 2, 3], &[1, 2, 3])
                 .into_iter()
                 .map(|way| (way, 50));
@@ -81,4 +74,36 @@ fn a_restored_group_survives_a_crash_during_its_first_election() {
         });
         assert_eq!(report.violation, None, "seed {seed}");
     }
+}
+
+#[test]
+fn a_restored_group_acknowledges_no_write_before_its_id_is_complete() {
+    for seed in 0..10 {
+        let report = tell(seed, false, async {
+            let cluster = start_restored();
+            while cluster.leader().is_none() {
+                sleep(Duration::from_millis(1)).await;
+            }
+            let leader = cluster.leader().unwrap().group;
+            leader.propose(entry(0, 1, 0)).await.unwrap();
+            assert!(
+                leader.status().group.unwrap().nonce.is_some(),
+                "seed {seed}"
+            );
+        });
+        assert_eq!(report.violation, None, "seed {seed}");
+    }
+}
+
+fn start_restored() -> Arc<Cluster> {
+    let cluster = Cluster::new([1, 2, 3].into(), None);
+    for node in 1..=3 {
+        let mut config = GroupConfig::new(node, 1..=3);
+        config.directory = Some(cluster.disk(node).directory());
+        config.fsync = Fsync::ProcessCrash;
+        let empty = ListMachine::new(node, None, Default::default()).state();
+        config.replace_storage(empty, GroupId::restored(7)).unwrap();
+        cluster.start(node);
+    }
+    cluster
 }

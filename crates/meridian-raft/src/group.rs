@@ -24,7 +24,7 @@ use crate::{
     TransferError, Transport,
 };
 
-const PROPOSAL_POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A running node of a group. Clones are cheap and name the same node; it runs until
 /// [`stop`](Node::stop), not until the last clone is dropped. All that does not depend on what the
@@ -109,7 +109,7 @@ impl Node {
                 return Err(ProposeError::Stopped);
             }
             while (self.waits_for_disk_space() || self.waits_for_nonce()) && !self.is_stopping() {
-                tokio::time::sleep(PROPOSAL_POLL).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
             if self.is_excluded() {
                 return Err(ProposeError::NotLeader { leader: None });
@@ -186,6 +186,10 @@ impl Node {
     /// [`wait_applied`](Node::wait_applied).
     pub fn read_index(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
         Box::pin(async move {
+            // A restored node then reads only after it has joined, and so can stand in for another.
+            while self.waits_for_nonce() && !self.is_stopping() {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
             if self.is_excluded() {
                 return Err(ReadError::NotLeader { leader: None });
             }

@@ -33,8 +33,8 @@ pub struct Status {
     pub unreachable: Vec<NodeId>,
     /// `None` while the node has no data.
     pub group: Option<GroupId>,
-    /// The nodes of another group that keep this one from serving: they are at least half of its
-    /// voters, or their group is larger and has this node as a member.
+    /// The nodes of another group that keep this one from serving: they are most of its voters, or
+    /// half and their group is no smaller, or their group is larger and has this node as a member.
     pub excluded_by: Vec<NodeId>,
     /// Why the node's Raft core or disk has failed for good, if it has. Only a restart helps.
     pub fatal: Option<String>,

@@ -5,11 +5,11 @@ pub mod trust;
 
 mod aws_config;
 mod capture;
-mod env;
+pub(crate) mod env;
+pub(crate) mod env_var;
 pub(crate) mod isolate;
 mod process;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,8 +17,9 @@ use crate::test_runner::Plugins;
 
 pub(crate) use capture::OutputTail;
 pub use env::AppEnv;
+pub use env_var::env_var;
 pub(crate) use process::run_process;
-pub use process::{Exit, original_limits, run_shell, spawn};
+pub use process::{Exit, Output, original_limits, run_shell, spawn};
 
 /// How the application is run.
 #[derive(Clone, Default)]
@@ -42,22 +43,4 @@ pub struct AppOptions {
     /// With plugins: ends the command if no test starts or ends, and no test fault affects a call,
     /// for this long.
     pub stall_limit: Option<Duration>,
-}
-
-/// Where the application's output goes.
-#[derive(Clone, Default)]
-pub enum Output {
-    /// To our own standard output and standard error.
-    Inherit,
-    /// All of it to standard error.
-    #[default]
-    Stderr,
-    /// All of it into a file.
-    File(PathBuf),
-}
-
-/// The value of the first of these variables that our own environment has.
-pub fn env_var(names: &[&str]) -> Option<String> {
-    let value = |name: &&str| std::env::var(name).ok().filter(|it| !it.is_empty());
-    names.iter().find_map(value)
 }

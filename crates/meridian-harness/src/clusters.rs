@@ -19,10 +19,10 @@ use tokio::sync::{Mutex, RwLock};
 use crate::app::aws_proxy::AwsProxy;
 use crate::app::{AppEnv, AppOptions};
 use crate::connection::Connection;
+use crate::event::OnEvent;
 use crate::plan::ClusterOptions;
-use crate::runner::OnEvent;
 use crate::shared_faults::SharedFaults;
-use crate::timeline::CallTriggers;
+use crate::timeline::call_triggers::CallTriggers;
 use crate::tracer::Tracer;
 
 const START_TIMEOUT: Duration = Duration::from_secs(30);

@@ -15,7 +15,9 @@ pub mod trace;
 
 mod clusters;
 mod connection;
+mod control;
 mod error;
+mod event;
 mod fault_results;
 mod fault_step;
 mod histories;
@@ -31,12 +33,14 @@ mod timeline;
 mod tracer;
 
 pub use connection::Connection;
+pub use control::Control;
 pub use error::{Advice, Interrupted, advice};
+pub use event::{Event, OnEvent};
 pub use fault_results::FaultResult;
 pub use fault_step::FaultStep;
 pub use interrupt::Interrupt;
 pub use plan::{ClusterOptions, Plan, Target};
 pub use result::{RunResult, Status, step_cases};
-pub use runner::{Control, Event, OnEvent, run};
+pub use runner::run;
 pub use test_runner::Plugins;
 pub use timeline::RunState;

@@ -16,17 +16,18 @@ use crate::app::isolate::inject_plugin;
 use crate::app::{AppEnv, env_var, original_limits};
 use crate::clusters::{ClusterSettings, Clusters, Member};
 use crate::connection::Connection;
+use crate::control::Control;
 use crate::error::Interrupted;
+use crate::event::Event;
 use crate::fault_results::FaultEvidence;
 use crate::histories::{Analysis, Histories};
-use crate::interrupt::Interrupt;
 use crate::lease_server::LeaseServer;
 use crate::limits;
 use crate::plan::{ClusterOptions, Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::shared_faults::SharedFaults;
 use crate::test_runner::{Plugins, RunnerFiles};
-use crate::timeline::{CallTriggers, HeldCall, RunState, TaskContext, Timeline, TimelineResult};
+use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
 use crate::trace::Trace;
 use crate::tracer::Tracer;
 
@@ -34,36 +35,6 @@ use crate::tracer::Tracer;
 const SCENARIO_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The same at the end of a plain command, whose user is waiting for the verdict.
 const COMMAND_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Progress of a run.
-pub enum Event<'a> {
-    /// The shared cluster is ready at this endpoint.
-    ClusterStarted(&'a str),
-    StepEnded(&'a StepRecord),
-    /// The proxy refused a connection to this host of AWS.
-    AwsHostRefused(&'a str),
-}
-
-pub type OnEvent = Arc<dyn Fn(Event<'_>) + Send + Sync>;
-
-/// How a caller follows and stops one run.
-#[derive(Clone)]
-pub struct Control {
-    pub interrupt: Interrupt,
-    pub on_event: OnEvent,
-    /// What the scenario's names stand for so far.
-    pub state: RunState,
-}
-
-impl Control {
-    pub fn new(interrupt: &Interrupt, on_event: OnEvent) -> Control {
-        Control {
-            interrupt: interrupt.clone(),
-            on_event,
-            state: RunState::default(),
-        }
-    }
-}
 
 /// Starts the cluster and the proxy, runs the timeline and the application, and judges the history.
 /// It leaves no fault and no process behind.

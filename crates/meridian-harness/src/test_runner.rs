@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use serde::Deserialize;
 
-use crate::app::AppEnv;
+use crate::app::env::AppEnv;
 use crate::test_runner::tail::Tail;
 use crate::trace::{Frame, Scope, TestFailure};
 use go_log::GoLog;

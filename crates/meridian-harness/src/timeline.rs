@@ -1,10 +1,10 @@
 //! Runs the timeline of a scenario and its application in real time. `meridian-scenario` says what
 //! is due; this module starts it and reports how it ended.
 
-mod call_triggers;
+pub(crate) mod call_triggers;
 mod calls;
 mod probe;
-mod state;
+pub(crate) mod state;
 mod tasks;
 mod watching;
 mod workload;
@@ -23,8 +23,9 @@ pub(crate) use tasks::TaskContext;
 
 use crate::app::{Exit, OutputTail, run_process};
 use crate::clusters::Clusters;
+use crate::control::Control;
+use crate::event::Event;
 use crate::plan::Plan;
-use crate::runner::{Control, Event};
 use call_triggers::TriggeringCall;
 
 /// What happened on the timeline.

@@ -7,8 +7,8 @@ use std::io::{IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::console::{dim, rendered};
 use crate::span;
+use crate::style::{dim, rendered};
 
 const TICK: Duration = Duration::from_millis(200);
 const TERMINAL_DELAY: Duration = Duration::from_secs(1);

@@ -25,8 +25,11 @@ pub mod test;
 pub mod up;
 pub mod verdict;
 
+use clap::CommandFactory as _;
+
 use crate::activity;
-use crate::cli::{Command, OutputFormat};
+use crate::args::OutputFormat;
+use crate::cli::{Cli, Command};
 
 /// Does what the command line says.
 ///
@@ -56,7 +59,7 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Chaos(args) => chaos::run(args).await,
         Command::Status(args) => status::run(args).await,
         Command::Health(args) => health::run(args).await,
-        Command::Completions(args) => completions::run(&args),
+        Command::Completions(args) => completions::run(&args, Cli::command()),
         Command::Clock(args) => clock::run(args).await,
         Command::Reset(args) => reset::run(args).await,
         Command::Snapshot(args) => snapshot::run(args).await,

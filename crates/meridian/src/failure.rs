@@ -6,8 +6,8 @@ use std::process::ExitCode;
 pub use meridian_harness::{Advice, Interrupted, advice};
 use serde_json::json;
 
+use crate::args::OutputFormat;
 use crate::call_failed::CallFailed;
-use crate::cli::OutputFormat;
 use crate::console::{Console, bad, bold, error_document};
 
 /// Everything has been said; the process ends with this code.

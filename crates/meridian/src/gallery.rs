@@ -11,7 +11,7 @@ use meridian_scenario::action::Action;
 use meridian_sim::scenario::{RunOptions, perform};
 use serde_json::{Value, json};
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::commands::scenario::perform::{Extras, cases, duration, report};
 use crate::console::Console;
 use crate::progress::{Steps, printer};

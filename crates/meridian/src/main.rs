@@ -7,6 +7,7 @@
 //! needs anything that another client could not use too.
 
 mod activity;
+mod args;
 mod cli;
 mod commands;
 mod console;
@@ -32,6 +33,7 @@ mod retry;
 mod shell;
 mod signal;
 mod span;
+mod style;
 mod table;
 mod verdict;
 mod watch;
@@ -62,7 +64,7 @@ fn main() -> ExitCode {
 
 async fn run() -> ExitCode {
     let arguments = meridian_compat::command::upgrade(std::env::args_os().collect());
-    let command = match commands::up::parse_up(&arguments) {
+    let command = match commands::up::shortcut::parse_up(&arguments) {
         Some(args) => Command::Up(args),
         None => help::parse(arguments).command,
     };

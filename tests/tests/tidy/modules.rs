@@ -107,8 +107,13 @@ fn each_layer_uses_only_those_before_it() {
 }
 
 #[test]
-fn no_files_of_the_api_or_the_node_import_each_other() {
-    for name in ["meridian-api", "meridian-node"] {
+fn no_files_import_each_other() {
+    for name in [
+        "meridian",
+        "meridian-api",
+        "meridian-harness",
+        "meridian-node",
+    ] {
         let imports = imports_of(name);
         let cycles = imports::cycles(&imports).into_iter();
         expect_none(

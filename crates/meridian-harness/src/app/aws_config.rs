@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
-use crate::app::env_var;
+use crate::app::env_var::env_var;
 
 /// The settings that a profile keeps. Any other may lead to real credentials (`role_arn`,
 /// `credential_process`, `sso_session`) or away from the cluster (`use_fips_endpoint`).

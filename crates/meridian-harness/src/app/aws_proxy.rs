@@ -19,9 +19,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-use crate::app::env_var;
+use crate::app::env_var::env_var;
 use crate::app::trust::{TRUST_VARIABLES, trusted_with};
-use crate::runner::{Event, OnEvent};
+use crate::event::{Event, OnEvent};
 
 const LOCALHOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 

@@ -9,7 +9,7 @@ use meridian_scenario::seed::Seed;
 use serde::Serialize;
 
 use crate::app::aws_config::AwsConfig;
-use crate::app::env_var;
+use crate::app::env_var::env_var;
 
 /// Sources of real credentials, and what belongs to them.
 const CREDENTIAL_VARIABLES: [&str; 20] = [

@@ -4,6 +4,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::os::fd::AsFd as _;
 use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::Duration;
@@ -15,7 +16,21 @@ use rustix::process::{
 use tokio::process::{Child, Command};
 
 use crate::app::capture::Capture;
-use crate::app::{AppEnv, Output, OutputTail};
+use crate::app::capture::OutputTail;
+use crate::app::env::AppEnv;
+
+/// Where the application's output goes.
+#[derive(Clone, Default)]
+pub enum Output {
+    /// To our own standard output and standard error.
+    Inherit,
+    /// All of it to standard error.
+    #[default]
+    Stderr,
+    /// All of it into a file.
+    File(PathBuf),
+}
+
 use crate::error::{Interrupted, advice};
 use crate::interrupt::Interrupt;
 

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use tempfile::TempDir;
 
-use crate::app::{AppEnv, env_var};
+use crate::app::env::AppEnv;
+use crate::app::env_var::env_var;
 
 macro_rules! embed {
     ($($path:literal,)*) => {

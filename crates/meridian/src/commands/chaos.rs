@@ -20,7 +20,7 @@ use meridian_proto::v1::{
 };
 use serde_json::{Value, json};
 
-use crate::cli::{ClientArgs, OutputFormat};
+use crate::args::{ClientArgs, OutputFormat};
 use crate::client::Cluster;
 pub use crate::commands::chaos::fault::{FaultCommand, fault_step};
 use crate::console::{Console, counted};

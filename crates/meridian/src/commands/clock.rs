@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest, RegionTime};
 use serde_json::{Value, json};
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::console::Console;
 use crate::export::moment;
 use crate::span;

@@ -6,7 +6,7 @@ use meridian_harness::{Connection, Control, Interrupt, Plan, Status, Target};
 use meridian_proto::v1::ListFaultsRequest;
 use meridian_scenario::Scenario;
 
-use crate::cli::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat};
+use crate::args::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat};
 use crate::client::{Cluster, Region};
 use crate::console::{Console, bold, dim};
 use crate::failure::{Interrupted, advice};

@@ -12,7 +12,7 @@ use rustix::process::{Signal, kill_process};
 use serde_json::json;
 use tokio::net::{TcpStream, lookup_host};
 
-use crate::cli::{DEFAULT_ENDPOINT, OutputFormat, plain_url};
+use crate::args::{DEFAULT_ENDPOINT, OutputFormat, plain_url};
 use crate::commands::up::{STOPPING, reached};
 use crate::console::{Console, warn};
 use crate::detached::{self, Detached};

@@ -7,7 +7,7 @@ use clap::Args;
 use meridian_harness::app::AppEnv;
 use meridian_kms::RegionName;
 
-use crate::cli::{DEFAULT_REGIONS, OutputFormat};
+use crate::args::{DEFAULT_REGIONS, OutputFormat};
 use crate::console::Console;
 
 #[derive(Args)]

@@ -3,7 +3,7 @@
 use anyhow::bail;
 use clap::Args;
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::client::Cluster;
 use crate::commands::up::{ListenArgs, reached};
 use crate::console::Console;

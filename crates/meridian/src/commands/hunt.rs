@@ -13,7 +13,7 @@ use meridian_escape::shell;
 use meridian_harness::{Control, Interrupt, Plan};
 use meridian_hunt::{Baseline, Kind, Options, Report, Severity, hunt};
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::commands::test::cluster_args::ClusterArgs;
 use crate::console::Console;
 use crate::failure::{CouldNotRun, EndWith, advice};

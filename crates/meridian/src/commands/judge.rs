@@ -10,7 +10,7 @@ use meridian_node::{merge_parts, read_history};
 use meridian_report::Run;
 use serde_json::json;
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::console::Console;
 use crate::shell::shell_path;
 use crate::verdict::{Checks, causes, timings, violated};

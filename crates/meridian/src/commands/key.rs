@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::client::Cluster;
 use crate::console::Console;
 use crate::locate::{Located, locate};

@@ -12,7 +12,7 @@ use clap::Args;
 use serde_json::Value;
 
 use crate::activity;
-use crate::cli::{ClientArgs, OutputFormat};
+use crate::args::{ClientArgs, OutputFormat};
 use crate::console::{Console, counted, warn};
 use crate::flags::whole;
 use filter::{Filter, FilterArgs};

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::activity;
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::client::Cluster;
 use crate::console::{Console, bad, counted, warn};
 use crate::table::Table;

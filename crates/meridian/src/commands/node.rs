@@ -6,7 +6,7 @@ use clap::Args;
 use meridian_node::{NodeConfig, NodeOverrides, RunningNodes};
 
 use crate::activity;
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::console::Console;
 use crate::signal::asked_to_end;
 

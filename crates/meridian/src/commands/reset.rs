@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use clap::Args;
 use serde_json::Value;
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::console::Console;
 
 #[derive(Args)]

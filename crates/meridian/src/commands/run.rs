@@ -12,7 +12,7 @@ use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::activity;
-use crate::cli::DEFAULT_ENDPOINT;
+use crate::args::DEFAULT_ENDPOINT;
 use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::EndWith;

@@ -13,7 +13,7 @@ use meridian_input::file::read_text;
 use meridian_input::limits::SCENARIO_FILE;
 use meridian_scenario::Scenario;
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::failure::advice;
 use crate::shell::shell_path;
 

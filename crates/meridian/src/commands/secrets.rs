@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use meridian_kms::RegionName;
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::console::Console;
 use crate::flags::{Item, whole};
 

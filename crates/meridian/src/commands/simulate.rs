@@ -17,7 +17,7 @@ use meridian_scenario::Numbers;
 use meridian_sim::{Batch, Plan, Report};
 use serde_json::{Value, json};
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::console::{Console, counted};
 use crate::failure::advice;
 use crate::flags::whole;

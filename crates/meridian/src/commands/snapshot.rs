@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use meridian_node::{NodeConfig, NodeOverrides, Snapshot};
 use serde_json::json;
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::console::{Console, counted};
 
 #[derive(Args)]

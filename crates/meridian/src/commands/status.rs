@@ -8,7 +8,7 @@ use meridian_proto::v1::fault::At;
 use meridian_proto::v1::{Fault, ListFaultsRequest};
 use serde_json::{Value, json};
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::client::{RegionHealth, RegionStatus};
 use crate::console::{Console, bad};
 use crate::failure::EndWith;

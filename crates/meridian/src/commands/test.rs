@@ -17,7 +17,7 @@ use meridian_harness::app::Output;
 use meridian_harness::{Control, FaultStep, Interrupt, Plan, RunResult};
 use meridian_scenario::{Limit, Scenario};
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::commands::chaos::fault_step;
 use crate::commands::scenario::read_with_time_limit;
 use crate::commands::test::cluster_args::ClusterArgs;

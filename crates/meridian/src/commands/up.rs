@@ -4,11 +4,11 @@ mod detach;
 mod init;
 mod introduction;
 mod listen;
-mod shortcut;
+pub mod shortcut;
 mod start_error;
 mod tls;
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
@@ -24,12 +24,11 @@ use meridian_node::{
     AuditFiles, DataLock, OtherServices, RunningCluster, Snapshot, UpOptions, XksSettings,
 };
 
-use crate::cli::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat, account_id, plain_url};
+use crate::args::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat, account_id, plain_url};
 use crate::commands::up::detach::Ready;
 use crate::commands::up::init::OnFailure;
 use crate::commands::up::introduction::{addresses, banner};
-pub use crate::commands::up::listen::ListenArgs;
-pub use crate::commands::up::shortcut::parse_up;
+pub use crate::commands::up::listen::{ListenArgs, reached};
 use crate::commands::up::start_error::advise;
 use crate::commands::up::tls::TlsArgs;
 use crate::console::{Console, bad, counted, good};
@@ -415,14 +414,6 @@ fn default_regions(first: Option<RegionName>) -> anyhow::Result<Vec<RegionName>>
         }
     }
     Ok(regions)
-}
-
-/// The address by which a browser on this machine gets to a port.
-pub fn reached(mut address: SocketAddr) -> SocketAddr {
-    if address.ip().is_unspecified() {
-        address.set_ip(Ipv4Addr::LOCALHOST.into());
-    }
-    address
 }
 
 fn open_in_browser(console: Console, url: &str) {

@@ -7,7 +7,7 @@ use clap::Args;
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::{GetVerdictRequest, Verdict};
 
-use crate::cli::ClientArgs;
+use crate::args::ClientArgs;
 use crate::console::{Console, counted};
 use crate::verdict::{Checks, violated};
 

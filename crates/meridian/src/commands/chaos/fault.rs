@@ -13,7 +13,8 @@ use meridian_proto::{FILE_DESCRIPTOR_SET, FaultKind};
 use prost_reflect::{DescriptorPool, FieldDescriptor, FileDescriptor, Kind, MessageDescriptor};
 use serde_json::{Map, Value, json};
 
-use super::{synonyms, values};
+use super::synonyms;
+use super::values::{self, kebab};
 
 /// The words without a name: one or two for the place, then what the effect cannot do without.
 const WORDS: [&str; 3] = ["WHERE", "WHAT", "MORE"];
@@ -361,10 +362,6 @@ pub(super) fn comment(file: FileDescriptor, path: &[i32]) -> String {
     let found = places.find(|place| place.path == path);
     let text = found.map_or("", |place| place.leading_comments());
     text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
-pub(super) fn kebab(name: &str) -> String {
-    name.replace('_', "-")
 }
 
 #[cfg(test)]

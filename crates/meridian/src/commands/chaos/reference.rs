@@ -4,8 +4,9 @@ use meridian_chaos::Profile;
 use prost_reflect::{FieldDescriptor, Kind};
 
 use crate::commands::chaos::fault::{
-    about, comment, effects, fields, flag_name, kebab, kinds, usages, value_name,
+    about, comment, effects, fields, flag_name, kinds, usages, value_name,
 };
+use crate::commands::chaos::values::kebab;
 use crate::generated::{assert_current, cell};
 use crate::profiles;
 

@@ -4,7 +4,9 @@ use meridian_input::{ValueError, duration, number};
 use prost_reflect::{EnumDescriptor, FieldDescriptor, Kind};
 use serde_json::Value;
 
-use super::fault::kebab;
+pub(super) fn kebab(name: &str) -> String {
+    name.replace('_', "-")
+}
 
 pub(super) fn parse(field: &FieldDescriptor, text: &str) -> Result<Value, ValueError> {
     match field.kind() {

@@ -7,8 +7,8 @@ use clap::Args;
 use serde_json::json;
 
 use super::resume::Resume;
+use crate::args::OutputFormat;
 use crate::call_failed::CallFailed;
-use crate::cli::OutputFormat;
 use crate::failure::{self, EndWith, Explained, Interrupted};
 use crate::signal::asked_to_end;
 use crate::{activity, span};

@@ -12,7 +12,7 @@ use tonic::body::Body;
 use tonic::transport::Endpoint;
 use tower::ServiceExt as _;
 
-use crate::cli::DEFAULT_REGIONS;
+use crate::args::DEFAULT_REGIONS;
 use crate::failure::advice;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);

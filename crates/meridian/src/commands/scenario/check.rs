@@ -7,7 +7,7 @@ use meridian_input::file::read_text;
 use meridian_input::limits::SCENARIO_FILE;
 use serde_json::{Value, json};
 
-use crate::cli::OutputFormat;
+use crate::args::OutputFormat;
 use crate::console::{Console, counted, good};
 
 #[derive(Args)]

@@ -14,7 +14,7 @@ use meridian_sim::scenario::{Performed, RunOptions, perform};
 use serde_json::{Value, json};
 
 use super::show;
-use crate::cli::{OutputFormat, listen_address};
+use crate::args::{OutputFormat, listen_address};
 use crate::console::{Console, bold};
 use crate::failure::{Interrupted, advice};
 use crate::flags::whole;

@@ -8,7 +8,7 @@ use meridian_harness::app::AppOptions;
 use meridian_harness::{ClusterOptions, Target};
 use meridian_kms::{AccountId, RegionName};
 
-use crate::cli::{account_id, listen_address, plain_url};
+use crate::args::{account_id, listen_address, plain_url};
 use crate::commands::up::DEFAULT_DATA_DIR;
 use crate::flags::Item;
 use crate::shell::CommandLine;

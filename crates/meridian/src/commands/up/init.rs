@@ -12,7 +12,7 @@ use meridian_node::RunningCluster;
 use tokio::process::Command;
 
 use crate::commands::up::introduction::url;
-use crate::commands::up::reached;
+use crate::commands::up::listen::reached;
 use crate::console::Console;
 use crate::failure::advice;
 

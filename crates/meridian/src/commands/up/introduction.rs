@@ -7,7 +7,7 @@ use std::path::Path;
 use meridian_node::{RegionPlace, RunningCluster};
 use serde_json::{Map, Value, json};
 
-use crate::commands::up::reached;
+use crate::commands::up::listen::reached;
 use crate::commands::up::tls::Tls;
 use crate::console::{bad, bold, dim};
 use crate::table::Table;

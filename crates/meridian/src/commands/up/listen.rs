@@ -6,7 +6,7 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use meridian_emulators::Emulator;
 
-use crate::cli::listen_address;
+use crate::args::listen_address;
 
 const DEFAULT_PORT: u16 = 4599;
 
@@ -43,4 +43,12 @@ impl ListenArgs {
             (None, None) => Ok((Ipv4Addr::LOCALHOST, DEFAULT_PORT).into()),
         }
     }
+}
+
+/// The address by which a browser on this machine gets to a port.
+pub fn reached(mut address: SocketAddr) -> SocketAddr {
+    if address.ip().is_unspecified() {
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    address
 }

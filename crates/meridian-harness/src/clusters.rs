@@ -280,6 +280,7 @@ impl ClusterSettings {
             others: self.options.others.clone().map(OtherServices::at),
             default_account: self.options.default_account,
             spare_wrapping_keys: self.options.spare_wrapping_keys.clone(),
+            console: self.options.console,
             ..UpOptions::in_memory(regions)
         })
     }

@@ -6,10 +6,10 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use meridian_analysis::{Application, ApplicationBuilder};
 use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
 use meridian_judge::record::Reader;
-use meridian_report::{Application, ApplicationBuilder};
 use tempfile::TempDir;
 
 pub(crate) struct Histories {

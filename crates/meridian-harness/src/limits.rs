@@ -1,6 +1,6 @@
 //! Whether an application has kept within its limits.
 
-use meridian_report::{Application, AtRisk, Case, OperationSummary};
+use meridian_analysis::{Application, AtRisk, Case, OperationSummary};
 use meridian_scenario::{Limit, LimitKind};
 
 /// A case for each limit.

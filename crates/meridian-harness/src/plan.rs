@@ -64,6 +64,7 @@ pub struct ClusterOptions {
     pub history: Option<PathBuf>,
     /// Shared by all runs of a plan and of its clones.
     pub spare_wrapping_keys: meridian_node::SpareWrappingKeys,
+    pub console: Option<&'static dyn meridian_node::WebConsole>,
 }
 
 impl Plan {

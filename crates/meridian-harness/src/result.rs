@@ -1,8 +1,8 @@
 //! The result of a run. Terminal, JSON, JUnit, Markdown and the report only display it.
 
 use anyhow::Context;
+use meridian_analysis::{Application, Case};
 use meridian_judge::{History, Verdict};
-use meridian_report::{Application, Case};
 use meridian_scenario::ScenarioResult;
 use serde::Serialize;
 

@@ -7,7 +7,7 @@ mod sarif;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use meridian_report::Case;
+use meridian_analysis::Case;
 use serde::Serialize;
 
 use crate::describe::sentence;
@@ -262,7 +262,7 @@ impl Report {
 
     /// JUnit XML, with `name` for the suite.
     pub fn junit(&self, name: &str, fail_on: Severity) -> String {
-        meridian_report::junit_cases(name, &self.cases(fail_on), &self.not_tried_names())
+        meridian_analysis::junit_cases(name, &self.cases(fail_on), &self.not_tried_names())
     }
 }
 

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
+use meridian_analysis::Application;
 use meridian_harness::app::{Exit, Output, run_shell};
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
 use meridian_harness::{Control, Interrupted, Plan, Plugins, Status, advice};
-use meridian_report::Application;
 use meridian_scenario::TestFault;
 
 use crate::suite::TestId;

@@ -287,7 +287,7 @@ mod tests {
     fn run(trace: Trace) -> Run {
         Run {
             trace,
-            application: meridian_report::Application::default(),
+            application: meridian_analysis::Application::default(),
             exit: None,
             output: String::new(),
             took: Duration::ZERO,

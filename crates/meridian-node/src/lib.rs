@@ -37,6 +37,7 @@ pub use config::overrides::NodeOverrides;
 pub use config::xks::XksSettings;
 pub use disk::lock::{DataInUse, DataLock};
 pub use faults::injection::Injection;
+pub use http::console::WebConsole;
 pub use http::replays::Replays;
 pub use meridian_api::OtherServices;
 pub use process::resource_limits::keep_hard_core_limit;

@@ -4,12 +4,11 @@
 use std::io::{self, Write};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use meridian_analysis::{Run, events, summary};
 use meridian_judge::history::HistoryEvent;
 use serde_json::{Map, Value, json};
 
-use crate::Run;
 use crate::document::{Document, hash};
-use crate::json::{events, summary};
 use crate::pack::Packer;
 use crate::page::{PREFIX, modules};
 
@@ -19,7 +18,7 @@ pub fn html(run: &Run<'_>) -> String {
     page.expect("a sink takes everything")
 }
 
-/// Writes the document of [`json()`](crate::json()) to `file`, and returns the page of [`html()`].
+/// Writes the document of [`json()`](meridian_analysis::json()) to `file`, and returns the page of [`html()`].
 ///
 /// `amend` can add members to the file. The document that it gets has only the events about faults.
 ///

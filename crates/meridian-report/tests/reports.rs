@@ -3,9 +3,10 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use html5ever::tendril::TendrilSink;
 use markup5ever_rcdom::{Handle, NodeData, RcDom};
+use meridian_analysis::{Case, Run, json, junit};
 use meridian_judge::history::{FaultSite, HistoryEvent};
 use meridian_judge::{History, Verdict, Violation, guarantees};
-use meridian_report::{Case, Console, Run, html, json, junit, write_json_and_html};
+use meridian_report::{Console, html, write_json_and_html};
 use meridian_sim::Plan;
 use quick_xml::XmlVersion;
 use quick_xml::events::Event;

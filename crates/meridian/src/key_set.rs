@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use meridian_analysis::key::{self, KeyByRegion, KeyStatus};
 use meridian_chaos::Fault;
 use meridian_crypto::KeySpec;
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
 use meridian_kms::{KeyState, KeyUsage, KmsArn, MaterialState, Timestamp, VecMap, Version};
 use meridian_proto::v1::{KeySetMaterial, KeySetRotation, KeySetState};
-use meridian_report::key::{self, KeyByRegion, KeyStatus};
 
 /// State of a material that encrypts.
 pub const CURRENT: &str = "CURRENT";
@@ -180,7 +180,7 @@ pub fn rotating_to(rotation: &KeySetRotation) -> &str {
     rotation.key_material_id.as_deref().map_or("nothing", short)
 }
 
-/// A state in the form that `meridian_report::key` reads. What WatchKeySet does not send has a
+/// A state in the form that `meridian_analysis::key` reads. What WatchKeySet does not send has a
 /// default value, on which neither differences nor the status depend.
 fn snapshot(state: &KeySetState) -> Option<KeySnapshot> {
     let material = |it: &KeySetMaterial| {

@@ -37,6 +37,7 @@ mod style;
 mod table;
 mod verdict;
 mod watch;
+mod web_console;
 
 use std::io::IsTerminal;
 use std::process::ExitCode;

@@ -1,8 +1,8 @@
 //! A key set on the terminal: regions, materials by region, and what the next
 //! rotation waits for.
 
+use meridian_analysis::key::KeyStatus;
 use meridian_proto::v1::KeySetState;
-use meridian_report::key::KeyStatus;
 use serde_json::{Value, json};
 
 use crate::console::Console;

@@ -6,7 +6,7 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 
 use anyhow::Context;
-use meridian_report::Run;
+use meridian_analysis::Run;
 
 use crate::activity;
 use crate::console::Console;
@@ -27,7 +27,7 @@ pub fn write(console: Console, directory: &Path, run: &Run<'_>) -> anyhow::Resul
     let json = directory.join("report.json");
     let html = write_json(&json, run).with_context(|| format!("writing {}", json.display()))?;
     write_file("report.html", html)?;
-    write_file("junit.xml", meridian_report::junit(run))?;
+    write_file("junit.xml", meridian_analysis::junit(run))?;
     activity::clear();
     let page = directory.join("report.html");
     console.say(format!("wrote the report {}", page.display()));

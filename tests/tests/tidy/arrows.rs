@@ -65,6 +65,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "meridian-node",
         &[
+            "meridian-analysis",
             "meridian-api",
             "meridian-chaos",
             "meridian-compat",
@@ -75,7 +76,6 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-kms",
             "meridian-proto",
             "meridian-raft",
-            "meridian-report",
             "meridian-scenario",
             "meridian-serving",
             "meridian-tls",
@@ -85,8 +85,9 @@ const ARROWS: &[(&str, &[&str])] = &[
         "meridian-judge",
         &["meridian-chaos", "meridian-crypto", "meridian-kms"],
     ),
+    ("meridian-report", &["meridian-analysis", "meridian-judge"]),
     (
-        "meridian-report",
+        "meridian-analysis",
         &[
             "meridian-chaos",
             "meridian-crypto",
@@ -121,6 +122,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "meridian-harness",
         &[
+            "meridian-analysis",
             "meridian-chaos",
             "meridian-emulators",
             "meridian-iam",
@@ -128,7 +130,6 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-kms",
             "meridian-node",
             "meridian-proto",
-            "meridian-report",
             "meridian-scenario",
             "meridian-tls",
         ],
@@ -136,11 +137,11 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "meridian-hunt",
         &[
+            "meridian-analysis",
             "meridian-chaos",
             "meridian-harness",
             "meridian-kms",
             "meridian-proto",
-            "meridian-report",
             "meridian-scenario",
         ],
     ),
@@ -158,6 +159,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "meridian",
         &[
+            "meridian-analysis",
             "meridian-chaos",
             "meridian-cloudtrail",
             "meridian-compat",
@@ -259,6 +261,14 @@ fn crates_depend_on_each_other_as_the_map_says() {
         "{members} crates are too few to be all"
     );
     expect_none(wrong_arrows(&metadata));
+}
+
+#[test]
+fn an_edit_of_the_console_recompiles_only_its_crate_and_the_command_line() {
+    let arguments = "tree --workspace --invert meridian-report --prefix none";
+    let tree = cargo(&arguments.split(' ').collect::<Vec<_>>());
+    let names: Vec<&str> = tree.lines().filter_map(|it| it.split(' ').next()).collect();
+    assert_eq!(names, ["meridian-report", "meridian"]);
 }
 
 #[test]

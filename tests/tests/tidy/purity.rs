@@ -4,7 +4,8 @@
 use crate::repository::{cargo, expect_none};
 
 /// Built by themselves, with their default features.
-const PURE: [&str; 9] = [
+const PURE: [&str; 10] = [
+    "meridian-analysis",
     "meridian-chaos",
     "meridian-crypto",
     "meridian-iam",

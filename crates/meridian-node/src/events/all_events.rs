@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
+use meridian_analysis::key::{Annotated, Annotator};
 use meridian_proto::node::v1::EventPosition;
-use meridian_report::key::{Annotated, Annotator};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};

@@ -3,8 +3,8 @@
 
 use std::borrow::Cow;
 
+use meridian_analysis::key::{Annotated, Annotations, Annotator};
 use meridian_judge::history::HistoryEvent;
-use meridian_report::key::{Annotated, Annotations, Annotator};
 use serde::Deserialize as _;
 
 use crate::events::event::{Event, LiveEvent};

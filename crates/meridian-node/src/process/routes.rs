@@ -82,7 +82,7 @@ impl Process {
             .for_monitoring()
             .merge(health::router(checks.clone(), region))
             .merge(emulators.for_monitoring())
-            .merge(console::routes());
+            .merge(self.console.map(console::routes).unwrap_or_default());
         let add_fault = {
             let chaos = chaos.clone();
             axum::routing::post(move |request| chaos.serve_add_fault(request))

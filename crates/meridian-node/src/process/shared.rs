@@ -20,6 +20,7 @@ use crate::config::node_config::NodeConfig;
 use crate::events::recent_events::RecentEvents;
 use crate::faults::active_faults::ActiveFaults;
 use crate::faults::quiescence::RegionQuiescence;
+use crate::http::console::WebConsole;
 use crate::http::replays::Replays;
 use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::metrics::Metrics;
@@ -88,6 +89,7 @@ pub struct Process {
     pub init_scripts: Arc<InitScripts>,
     /// Real troubles to play.
     pub replays: Option<Arc<dyn Replays>>,
+    pub console: Option<&'static dyn WebConsole>,
 }
 
 /// Nobody has said that other machines may call, and nobody would ask them who they are.
@@ -123,6 +125,7 @@ pub struct ProcessSettings {
     pub init_scripts: Arc<InitScripts>,
     /// Real troubles to play.
     pub replays: Option<Arc<dyn Replays>>,
+    pub console: Option<&'static dyn WebConsole>,
 }
 
 impl Process {
@@ -200,6 +203,7 @@ impl Process {
             default_account: settings.default_account,
             init_scripts: settings.init_scripts,
             replays: settings.replays,
+            console: settings.console,
         })
     }
 

@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 
 use crate::config::node_config::{NodeConfig, TlsFiles};
 use crate::disk::lock::DataLock;
+use crate::http::console::WebConsole;
 use crate::monitoring::event_observer::{EventObserver, observe};
 use crate::peers::listener::{bind, serve};
 use crate::peers::network::Network;
@@ -112,7 +113,10 @@ impl RunningNodes {
     ///
     /// # Errors
     /// A file cannot be read or written, or a port is taken.
-    pub fn start_one(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<RunningNodes>> {
+    pub fn start_one(
+        config: NodeConfig,
+        console: &'static dyn WebConsole,
+    ) -> BoxFuture<'static, anyhow::Result<RunningNodes>> {
         Box::pin(async move {
             let clients = bind(&config.listen).await?;
             let data_lock = lock_data(config.data_dir.clone()).await?;
@@ -140,6 +144,7 @@ impl RunningNodes {
                 default_account: Default::default(),
                 init_scripts: Arc::default(),
                 replays: None,
+                console: Some(console),
             };
             let process = Process::new(std::slice::from_ref(&config), settings)?;
             load_members(&process.directory, &config).await;

@@ -109,6 +109,7 @@ impl RunningCluster {
             default_account: options.default_account,
             init_scripts: options.init_scripts.clone(),
             replays: options.replays.clone(),
+            console: options.console,
         };
         let process = Process::new(&configs, settings)?;
         if let Some(data_dir) = data_dir {

@@ -22,6 +22,7 @@ use crate::config::node_config::{
 use crate::config::xks::XksSettings;
 use crate::disk::lock::DataLock;
 use crate::disk::ownership::{refuse_left_out, regions_in};
+use crate::http::console::WebConsole;
 use crate::http::replays::Replays;
 use crate::secrets::cluster_secrets::secrets_dir;
 use crate::secrets::key_files::{cluster_secret_file, root_key_file};
@@ -79,6 +80,7 @@ pub struct UpOptions {
     pub init_scripts: Arc<InitScripts>,
     /// Real troubles that the console can play.
     pub replays: Option<Arc<dyn Replays>>,
+    pub console: Option<&'static dyn WebConsole>,
     /// The wrapping keys of earlier clusters. Only a cluster without a data directory uses them.
     pub spare_wrapping_keys: SpareWrappingKeys,
 }
@@ -108,6 +110,7 @@ impl UpOptions {
             default_account: AccountId::default(),
             init_scripts: Arc::default(),
             replays: None,
+            console: None,
             spare_wrapping_keys: SpareWrappingKeys::default(),
         }
     }

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
+use meridian_analysis::Run;
 use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
 use meridian_node::{merge_parts, read_history};
-use meridian_report::Run;
 use serde_json::json;
 
 use crate::args::OutputFormat;

@@ -9,6 +9,7 @@ use crate::activity;
 use crate::args::OutputFormat;
 use crate::console::Console;
 use crate::signal::asked_to_end;
+use crate::web_console::EmbeddedConsole;
 
 #[derive(Args)]
 pub struct NodeArgs {
@@ -26,7 +27,7 @@ pub async fn run(args: NodeArgs) -> anyhow::Result<()> {
     let config = NodeConfig::load(&args.config, args.overrides)?;
     let place = format!("node {} of {}", config.node_id, config.region);
     let clients = config.listen.clone();
-    let node = RunningNodes::start_one(config).await?;
+    let node = RunningNodes::start_one(config, &EmbeddedConsole).await?;
     activity::clear();
     Console::new(OutputFormat::Table).say(format!("{place} serves clients at {clients}"));
     let asked = asked_to_end().await;

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
-use meridian_report::Run;
+use meridian_analysis::Run;
 use meridian_scenario::Numbers;
 use meridian_sim::{Batch, Plan, Report};
 use serde_json::{Value, json};

@@ -255,7 +255,7 @@ impl TestArgs {
 }
 
 fn write_report(console: Console, directory: &Path, run: &Run) -> anyhow::Result<()> {
-    let report = meridian_report::Run {
+    let report = meridian_analysis::Run {
         name: &format!("{} under {}", run.command, run.name),
         story: None,
         replay: Some(&run.again),

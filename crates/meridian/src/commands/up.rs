@@ -38,6 +38,7 @@ use crate::gallery::Gallery;
 use crate::shell::shell_path;
 use crate::signal::asked_to_end;
 use crate::verdict::violated;
+use crate::web_console::EmbeddedConsole;
 use crate::{activity, detached};
 
 /// How long to wait until every region has a leader before saying that one is missing.
@@ -301,6 +302,7 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         default_account: args.default_account.unwrap_or(emulator.account),
         init_scripts: init_scripts.clone(),
         replays: Some(gallery.clone()),
+        console: Some(&EmbeddedConsole),
     };
     meridian_harness::app::original_limits();
     let cluster = RunningCluster::start(options)

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use meridian_analysis::key::Level;
 use meridian_proto::v1::KeySetState;
-use meridian_report::key::Level;
 
 use super::spread::Spread;
 use crate::call_failed::CallFailed;

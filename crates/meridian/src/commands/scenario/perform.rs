@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
+use meridian_analysis::{Application, Case, Run};
 use meridian_harness::{ClusterOptions, Control, Interrupt, Plan, Status, Target, step_cases};
 use meridian_judge::{History, Verdict};
-use meridian_report::{Application, Case, Run};
 use meridian_scenario::{Scenario, ScenarioResult};
 use meridian_sim::scenario::{Performed, RunOptions, perform};
 use serde_json::{Value, json};
@@ -20,6 +20,7 @@ use crate::failure::{Interrupted, advice};
 use crate::flags::whole;
 use crate::progress::{self, Steps, print_step, printer};
 use crate::shell::CommandLine;
+use crate::web_console::EmbeddedConsole;
 use crate::{activity, report_files, span};
 
 #[derive(Args)]
@@ -225,6 +226,7 @@ async fn live(
         seed_file: args.seed_file.clone(),
         listen: args.listen,
         history: args.history.clone(),
+        console: Some(&EmbeddedConsole),
         ..ClusterOptions::default()
     }));
     let mut plan = Plan::new(scenario.clone(), target);

@@ -12,6 +12,7 @@ use crate::args::{account_id, listen_address, plain_url};
 use crate::commands::up::DEFAULT_DATA_DIR;
 use crate::flags::Item;
 use crate::shell::CommandLine;
+use crate::web_console::EmbeddedConsole;
 
 #[derive(Args)]
 pub struct ClusterArgs {
@@ -88,6 +89,7 @@ impl ClusterArgs {
             public: self.public,
             others: self.others.clone(),
             default_account: self.default_account.unwrap_or_default(),
+            console: Some(&EmbeddedConsole),
             ..ClusterOptions::default()
         }))
     }

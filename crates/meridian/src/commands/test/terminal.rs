@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use meridian_analysis::Refusal;
 use meridian_harness::Status;
-use meridian_report::Refusal;
 
 use crate::commands::test::Run;
 use crate::console::{Console, bad, bold, counted, dim, good};

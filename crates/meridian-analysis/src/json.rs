@@ -22,7 +22,7 @@ pub fn json(run: &Run<'_>) -> Value {
 }
 
 /// The member `events`. It is nearly all of a long report, so files get it one event at a time.
-pub(crate) fn events<'a>(run: &Run<'a>) -> impl Iterator<Item = impl Serialize + 'a> + 'a {
+pub fn events<'a>(run: &Run<'a>) -> impl Iterator<Item = impl Serialize + 'a> + 'a {
     let shown = shown_events(run.history);
     let changes: Vec<_> = shown.iter().map(|it| (it.as_ref(), false)).collect();
     let annotations = Annotator::new(run.history.regions.clone()).annotate(&changes);
@@ -31,7 +31,7 @@ pub(crate) fn events<'a>(run: &Run<'a>) -> impl Iterator<Item = impl Serialize +
 }
 
 /// All members but `events`.
-pub(crate) fn summary(run: &Run<'_>) -> Value {
+pub fn summary(run: &Run<'_>) -> Value {
     let promise = |(name, times, outcome): (&str, u64, PromiseStatus)| {
         let verdict = match outcome {
             PromiseStatus::Kept => "kept",

@@ -5,13 +5,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use meridian_analysis::key::{
+    Annotator, KeyByRegion, KeyStatus, Level, actions, changes, key_status,
+};
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 use meridian_judge::key_snapshot::KeySnapshot;
 use meridian_proto::proto_json::from_json;
-use meridian_report::key::{
-    Annotator, KeyByRegion, KeyStatus, Level, actions, changes, key_status,
-};
 use serde_json::{Value, from_value, json};
 
 const US: &str = "us-east-1";

@@ -1,8 +1,8 @@
 //! What the analysis says about faults and refusals, in small histories.
 
+use meridian_analysis::{Application, ApplicationBuilder};
 use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
-use meridian_report::{Application, ApplicationBuilder};
 use serde_json::{Value, json};
 
 const POLL: &str = "Poll DescribeKey there until the key is Enabled, retrying on NotFoundException";

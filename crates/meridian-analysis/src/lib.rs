@@ -1,0 +1,18 @@
+//! Analyses a checked run: what happened to each [`key`], and to the [`Application`].
+//!
+//! A [`Run`] is a history and its verdict, live or simulated. From it come a JSON document, and JUnit
+//! XML with one test case for each guarantee. Nothing here reads a file or a clock.
+
+mod application;
+mod json;
+mod junit;
+pub mod key;
+mod run;
+mod unknown;
+
+pub use application::{
+    Application, ApplicationBuilder, AtRisk, Calls, FaultImpact, Habit, OperationSummary, Refusal,
+};
+pub use json::{events, json, summary};
+pub use junit::{junit, junit_cases};
+pub use run::{Case, Run};

@@ -15,8 +15,8 @@ lint:
     # Where there is a default, it is the first value.
     - ENUM_ZERO_VALUE_SUFFIX
   ignore_only:
-    # Three calls answer with the active faults.
-    RPC_REQUEST_RESPONSE_UNIQUE: [meridian/v1/chaos.proto]
+    # Several methods return the active faults, the members of a region, or logged requests.
+    RPC_REQUEST_RESPONSE_UNIQUE: [meridian/v1/chaos.proto, meridian/v1/control.proto]
     # The values are AWS's own, and AWS's documentation describes them.
     ENUM_VALUE_UPPER_SNAKE_CASE: [meridian/v1/values.proto]
     COMMENT_ENUM: [meridian/v1/values.proto]

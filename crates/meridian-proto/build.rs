@@ -2,12 +2,16 @@
 //! the options in the schema the AWS JSON encoding and a Debug that shows no
 //! bytes.
 
+#[path = "build/access.rs"]
+mod access;
 #[path = "build/aws_json.rs"]
 mod aws_json;
 #[path = "build/debug.rs"]
 mod debug;
 #[path = "build/faults.rs"]
 mod faults;
+#[path = "build/http_json.rs"]
+mod http_json;
 #[path = "build/native_async.rs"]
 mod native_async;
 #[path = "build/operations.rs"]
@@ -44,7 +48,8 @@ fn main() {
     compiler.include_imports(true).include_source_info(true);
     compiler
         .open_files(
-            ["kms", "values", "chaos", "audit"].map(|file| format!("meridian/v1/{file}.proto")),
+            ["kms", "values", "chaos", "audit", "control"]
+                .map(|file| format!("meridian/v1/{file}.proto")),
         )
         .unwrap_or_else(|error| panic!("{error:?}"));
     let for_clients = compiler.encode_file_descriptor_set();
@@ -64,6 +69,7 @@ fn main() {
     fs::write(out.join("impls.rs"), generated).expect("OUT_DIR is writable");
     let generated = debug::generate(&secretive, NODE_PACKAGE, &schema);
     fs::write(out.join("node_impls.rs"), generated).expect("OUT_DIR is writable");
+    fs::write(out.join("control.rs"), access::generate(&pool)).expect("OUT_DIR is writable");
 
     let mut files = compiler.file_descriptor_set();
     files
@@ -79,6 +85,7 @@ fn main() {
         .boxed(".meridian.v1.DescribeKeyResponse.key_metadata")
         .boxed(".meridian.v1.ReplicateKeyResponse.replica_key_metadata")
         .skip_debug(secretive.iter().map(|m| format!(".{}", m.full_name())));
+    http_json::configure(&mut config, &pool);
     #[cfg(feature = "grpc")]
     config.service_generator(tonic_prost_build::configure().service_generator());
     config
@@ -87,4 +94,8 @@ fn main() {
     let path = out.join(format!("{NODE_PACKAGE}.rs"));
     let generated = fs::read_to_string(&path).expect("just written");
     fs::write(path, native_async::rewrite(&generated)).expect("OUT_DIR is writable");
+    let path = out.join(format!("{PACKAGE}.rs"));
+    let generated = fs::read_to_string(&path).expect("just written");
+    let rewritten = native_async::rewrite_module(&generated, "control_server");
+    fs::write(path, rewritten).expect("OUT_DIR is writable");
 }

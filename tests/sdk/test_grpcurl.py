@@ -12,10 +12,10 @@ pytestmark = pytest.mark.slow
 
 
 def grpcurl(
-    cluster: Cluster, operation: str, request: dict[str, str]
+    cluster: Cluster, operation: str, request: dict[str, str], service: str = "KeyManagement"
 ) -> subprocess.CompletedProcess[str]:
     options = ["-plaintext", "-H", f"x-meridian-region: {EU}", "-d", json.dumps(request)]
-    method = f"meridian.v1.KeyManagement/{operation}"
+    method = f"meridian.v1.{service}/{operation}"
     command = [program("grpcurl"), *options, cluster.address, method]
     return subprocess.run(command, capture_output=True, text=True, timeout=CALL_S)
 
@@ -32,3 +32,10 @@ def test_grpcurl_shows_the_error_code_of_aws(cluster):
     # Without google.rpc.ErrorInfo in the reflection, the detail is printed as base64.
     assert '"reason": "NotFoundException"' in finished.stderr
     assert '"definite": "true"' in finished.stderr
+
+
+def test_grpcurl_resets_a_cluster(own_cluster):
+    assert grpcurl(own_cluster, "CreateKey", {}).returncode == 0
+    assert "keys" in json.loads(grpcurl(own_cluster, "ListKeys", {}).stdout)
+    assert json.loads(grpcurl(own_cluster, "Reset", {}, "Control").stdout)["reset"]
+    assert "keys" not in json.loads(grpcurl(own_cluster, "ListKeys", {}).stdout)

@@ -22,3 +22,13 @@ pub fn rewrite(generated: &str) -> String {
     }
     code
 }
+
+/// The same for one top-level module of a package, if it was generated.
+pub fn rewrite_module(generated: &str, module: &str) -> String {
+    let Some(start) = generated.find(&format!("pub mod {module} {{")) else {
+        return generated.to_owned();
+    };
+    let (before, rest) = generated.split_at(start);
+    let (body, after) = rest.split_at(rest.find("\n}\n").expect("a module ends"));
+    [before, &rewrite(body), after].concat()
+}

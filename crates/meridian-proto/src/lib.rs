@@ -9,9 +9,11 @@
 //! Nothing here knows what an operation does.
 
 mod aws_json;
+pub mod control;
 #[cfg(feature = "grpc")]
 mod encoded;
 mod fault_kind;
+mod health;
 #[cfg(feature = "proto-json")]
 pub mod proto_json;
 mod redacted;

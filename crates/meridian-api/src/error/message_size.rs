@@ -19,6 +19,6 @@ pub(crate) fn http_message(message: &str) -> Cow<'_, str> {
 }
 
 /// The message, within the limit for gRPC.
-pub(crate) fn grpc_message(message: &str) -> String {
+pub fn grpc_message(message: &str) -> String {
     shortened(message.to_owned(), GRPC_MESSAGE_BYTES_MAX)
 }

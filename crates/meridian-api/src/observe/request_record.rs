@@ -8,7 +8,7 @@ use http::HeaderMap;
 use http::header::{AUTHORIZATION, USER_AGENT};
 use meridian_kms::{Caller, Reason, ReasonKind, Request, Response};
 use meridian_proto::MemberValue;
-use serde::{Deserialize, Serialize};
+use meridian_proto::v1::{FailureReason, LoggedRequest};
 
 use crate::auth::sigv4::Credential;
 use crate::backend::kms::Kms;
@@ -22,49 +22,35 @@ const TEXT_BYTES_MAX: usize = 2048;
 const CONTEXT_BYTES_MAX: usize = 2048;
 const CONTEXT_PAIRS_MAX: usize = 32;
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default)]
 pub struct RequestRecord {
     /// The request ID.
     pub id: String,
     /// When the request ended, by the machine's clock.
     pub time_ms: i64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
     /// The ARN of the principal.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub user_agent: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub client: Option<String>,
     /// Whether one of Meridian's own clients made it, to find a key or to wait for a state.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lookup: bool,
     pub operation: String,
     /// The key as the request named it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub key_id: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub key_arn: Option<String>,
     /// For ReEncrypt, that of the source.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub encryption_context: BTreeMap<String, String>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub destination_encryption_context: BTreeMap<String, String>,
     /// `ok`, `Cancelled` or the error code.
     pub result: String,
     /// The error text that the client got.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     pub latency_ms: f64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<Reason>,
     /// A hash of the ciphertext that the request decrypts.
-    #[serde(skip)]
     pub input_hash: Option<u64>,
     /// A hash of the ciphertext in the response.
-    #[serde(skip)]
     pub output_hash: Option<u64>,
 }
 
@@ -135,6 +121,36 @@ impl RequestRecord {
 
     pub fn reason_kind(&self) -> Option<ReasonKind> {
         self.reason.as_ref().map(|it| it.kind)
+    }
+}
+
+/// The form that clients and other nodes get.
+impl From<RequestRecord> for LoggedRequest {
+    fn from(record: RequestRecord) -> LoggedRequest {
+        LoggedRequest {
+            id: record.id,
+            time_ms: record.time_ms,
+            region: record.region,
+            caller: record.caller,
+            user_agent: record.user_agent,
+            client: record.client,
+            lookup: record.lookup,
+            operation: record.operation,
+            key_id: record.key_id,
+            key_arn: record.key_arn,
+            encryption_context: record.encryption_context,
+            destination_encryption_context: record.destination_encryption_context,
+            result: record.result,
+            message: record.message,
+            latency_ms: record.latency_ms,
+            reason: record.reason.map(|it| FailureReason {
+                kind: serde_json::json!(it.kind)
+                    .as_str()
+                    .expect("a unit variant")
+                    .to_owned(),
+                text: it.text,
+            }),
+        }
     }
 }
 

@@ -3,6 +3,8 @@
 pub mod call_interceptor;
 pub mod chaos_service;
 pub mod cluster_control;
+pub mod control;
+pub mod host_check;
 pub mod iam_state;
 pub mod permissions;
 pub mod verdict;

@@ -10,12 +10,13 @@ use meridian_api::{Auditor as _, RegionHealth};
 use meridian_emulators::localstack::InitScripts;
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::CheckHealthRequest;
+use meridian_proto::v1::Health;
 use meridian_raft::{NodeId, ROUND_TRIP_MAX};
 use tokio::time::timeout;
 
 use crate::audit::audit_log::AuditLog;
 use crate::health::node::{CHECK_TIMEOUT, check_node};
-use crate::health::result::{Health, NO_LEADER, NO_SEED, NOT_RUNNING};
+use crate::health::result::{NO_LEADER, NO_SEED, NOT_RUNNING};
 use crate::peers::directory::Directory;
 use crate::routing::all_regions::AllRegions;
 use crate::routing::new_region::NewRegion;

@@ -9,10 +9,11 @@ use futures::future::join;
 use meridian_proto::node::v1::{
     CheckHealthResponse, CheckLeaderResponse, NodeProblem, ReadIndexRequest,
 };
+use meridian_proto::v1::Health;
 use meridian_raft::{MemberState, NodeId, ROUND_TRIP_MAX};
 use tokio::time::{Instant, timeout_at};
 
-use crate::health::result::{CANNOT_WRITE, Health, NO_LEADER, NO_SEED, NOT_RUNNING, describe};
+use crate::health::result::{CANNOT_WRITE, NO_LEADER, NO_SEED, NOT_RUNNING, describe};
 use crate::seeding::progress::Seeding;
 use crate::state::raft_node::{ASK_TIMEOUT, RaftNode};
 use crate::topology::node_name::node_name;

@@ -11,15 +11,16 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use axum::routing::{delete, post, put};
 use axum::{Json, Router};
 use meridian_api::AdminError;
 use meridian_compat::{fault, output};
+use meridian_proto::control;
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::ListFaultsResponse;
 use serde_json::{Value, json};
 
 use crate::admin::chaos_service::ChaosService;
+use crate::http::operation::RouterExt as _;
 
 /// The pages of a front door.
 pub struct ChaosPages(pub ChaosService);
@@ -27,10 +28,12 @@ pub struct ChaosPages(pub ChaosService);
 impl ChaosPages {
     pub fn router(self) -> Router {
         Router::new()
-            .route("/chaos/faults", post(add).get(list).delete(clear))
-            .route("/chaos/faults/{id}", delete(remove))
-            .route("/chaos/profile/{name}", put(set_profile))
-            .route("/chaos/verdict", post(verdict))
+            .operation(control::ADD_FAULT, add)
+            .operation(control::LIST_FAULTS, list)
+            .operation(control::CLEAR_FAULTS, clear)
+            .operation(control::REMOVE_FAULT, remove)
+            .operation(control::SET_PROFILE, set_profile)
+            .operation(control::GET_VERDICT, verdict)
             .with_state(self.0)
     }
 }

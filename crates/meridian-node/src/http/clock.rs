@@ -4,9 +4,9 @@
 //! * `POST /clock/advance` with `{"seconds": 60}`, and optionally `"region"`
 
 use axum::extract::State;
-use axum::routing::{get, post};
 use axum::{Json, Router};
 use meridian_api::AdminError;
+use meridian_proto::control;
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::chaos_server::Chaos as _;
 use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest};
@@ -15,6 +15,7 @@ use serde_json::Value;
 use tonic::Request;
 
 use crate::admin::chaos_service::ChaosService;
+use crate::http::operation::RouterExt as _;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -25,8 +26,8 @@ struct Advance {
 
 pub fn router(chaos: ChaosService) -> Router {
     Router::new()
-        .route("/clock", get(show))
-        .route("/clock/advance", post(advance))
+        .operation(control::GET_CLOCK, show)
+        .operation(control::ADVANCE_CLOCK, advance)
         .with_state(chaos)
 }
 

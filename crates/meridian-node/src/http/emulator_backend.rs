@@ -1,20 +1,22 @@
 //! Connects the routes of `meridian-emulators` with the cluster.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
 use meridian_api::AdminError;
 use meridian_emulators::Backend;
 use meridian_proto::v1::Fault;
 
 use crate::admin::chaos_service::ChaosService;
-use crate::admin::cluster_control::LifecycleSlot;
-use crate::http::lifecycle;
-use crate::http::status::StatusPages;
+use crate::admin::control::lifecycle;
+use crate::admin::control::service::ControlService;
+use crate::monitoring::metrics::Metrics;
 use crate::routing::new_region::NewRegion;
 
 pub struct EmulatorBackend {
     pub chaos: ChaosService,
-    pub status: StatusPages,
-    pub lifecycle: LifecycleSlot,
+    pub control: Arc<ControlService>,
+    pub metrics: Metrics,
 }
 
 impl Backend for EmulatorBackend {
@@ -29,14 +31,17 @@ impl Backend for EmulatorBackend {
     }
 
     fn has_served_requests(&self) -> bool {
-        let counts = self.status.metrics.request_counts();
+        let counts = self.metrics.request_counts();
         counts
             .iter()
             .any(|(_, _, outcome, count)| *outcome == "ok" && *count > 0)
     }
 
     fn is_healthy(&self) -> BoxFuture<'_, bool> {
-        Box::pin(self.status.are_regions_ready())
+        Box::pin(async {
+            let regions = self.control.checks.all_regions().await;
+            regions.iter().all(|(_, it)| it.is_ok())
+        })
     }
 
     fn faults(&self) -> Vec<Fault> {
@@ -52,6 +57,6 @@ impl Backend for EmulatorBackend {
     }
 
     fn reset(&self) -> BoxFuture<'_, Result<(), AdminError>> {
-        Box::pin(async { lifecycle::reset_cluster(&self.lifecycle).await.map(drop) })
+        Box::pin(async { Ok(lifecycle::reset_cluster(&self.control).await.map(drop)?) })
     }
 }

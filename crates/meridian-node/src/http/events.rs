@@ -12,12 +12,13 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri, header};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::get;
 use futures::StreamExt as _;
+use meridian_proto::control;
 
+use crate::admin::host_check::reject_foreign_host;
 use crate::events::all_events::{AllEvents, Message};
 use crate::events::recent_events::RecentEvents;
-use crate::http::host_check::reject_foreign_host;
+use crate::http::operation::RouterExt as _;
 use crate::monitoring::remote_events::RemoteEvents;
 
 const NOW: &str = "/events/now";
@@ -36,8 +37,9 @@ pub struct EventStream {
 
 impl EventStream {
     pub fn router(self) -> Router {
-        let routes = Router::new().route("/events", get(answer));
-        routes.route(NOW, get(answer)).with_state(self)
+        Router::new()
+            .operation(control::WATCH_EVENTS, answer)
+            .with_state(self)
     }
 
     fn all(self) -> AllEvents {

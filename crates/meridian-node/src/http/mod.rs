@@ -3,12 +3,10 @@
 pub mod chaos;
 pub mod clock;
 pub mod console;
+pub mod control;
 pub mod emulator_backend;
 pub mod events;
 pub mod health;
-mod host_check;
-pub mod lifecycle;
-pub mod members;
+pub mod metrics;
+mod operation;
 pub mod replays;
-pub mod requests;
-pub mod status;

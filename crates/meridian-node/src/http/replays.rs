@@ -11,10 +11,13 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::response::{Html, IntoResponse as _, Response};
-use axum::routing::{get, post};
+use axum::routing::get;
 use axum::{Json, Router};
 use meridian_api::AdminError;
+use meridian_proto::control;
 use serde_json::{Value, json};
+
+use crate::http::operation::RouterExt as _;
 
 /// The library that a program brings with it.
 pub trait Replays: Send + Sync {
@@ -56,9 +59,10 @@ pub fn for_all(library: Library) -> Router {
 /// What changes it.
 pub fn for_administration(library: Library) -> Router {
     Router::new()
-        .route("/replays", get(list))
-        .route("/replays/{name}/play", post(play))
-        .route("/playing", get(playing).delete(stop))
+        .operation(control::LIST_REPLAYS, list)
+        .operation(control::PLAY_REPLAY, play)
+        .operation(control::GET_REPLAY_STATUS, playing)
+        .operation(control::STOP_REPLAY, stop)
         .with_state(library)
 }
 

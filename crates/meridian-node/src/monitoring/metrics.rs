@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use meridian_api::{ConnectionLimiter, Observer};
 use meridian_kms::RegionName;
+use meridian_proto::v1::Health;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::counter::ConstCounter;
@@ -16,7 +17,6 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 use crate::faults::active_faults::ActiveFaults;
-use crate::health::result::Health;
 use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::request_metrics::RequestMetrics;
 use crate::serving::wrapping_keys::WrappingKeys;

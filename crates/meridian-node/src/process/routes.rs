@@ -10,15 +10,15 @@ use meridian_raft::NodeId;
 use tokio::net::TcpListener;
 
 use crate::admin::chaos_service::ChaosService;
+use crate::admin::control::grpc;
+use crate::admin::control::service::ControlService;
 use crate::admin::permissions;
 use crate::audit::audit_service::AuditService;
 use crate::health::checks::HealthChecks;
 use crate::http::chaos::ChaosPages;
 use crate::http::emulator_backend::EmulatorBackend;
 use crate::http::events::EventStream;
-use crate::http::requests::RequestRoutes;
-use crate::http::status::StatusPages;
-use crate::http::{clock, console, health, lifecycle, members, replays};
+use crate::http::{clock, console, control, health, metrics, replays};
 use crate::monitoring::remote_events::RemoteEvents;
 use crate::monitoring::request_observer::RequestObserver;
 use crate::process::shared::Process;
@@ -42,16 +42,19 @@ impl Process {
         };
         let chaos = self.chaos(allow_chaos);
         let chaos_pages = ChaosPages(chaos.clone()).router();
-        let pages = StatusPages {
+        let service = Arc::new(ControlService {
             directory: self.directory.clone(),
-            metrics: self.metrics.clone(),
             checks: checks.clone(),
-        };
+            lifecycle: self.lifecycle.clone(),
+            others: self.others.clone(),
+            request_log: self.request_log.clone(),
+            is_enforced: self.access.is_enforced(),
+        });
         let emulators = meridian_emulators::Routes {
             backend: Arc::new(EmulatorBackend {
                 chaos: chaos.clone(),
-                status: pages.clone(),
-                lifecycle: self.lifecycle.clone(),
+                control: service.clone(),
+                metrics: self.metrics.clone(),
             }),
             others: self.others.clone(),
             init_scripts: self.init_scripts.clone(),
@@ -65,12 +68,6 @@ impl Process {
             },
             is_open: !self.access.is_enforced(),
         };
-        let requests = RequestRoutes {
-            log: self.request_log.clone(),
-            directory: self.directory.clone(),
-            regions: self.regions.clone(),
-            is_open: !self.access.is_enforced(),
-        };
         let audit = AuditService {
             log: self.audit.clone(),
         };
@@ -78,8 +75,8 @@ impl Process {
             Scope::Region(name) => name.parse().ok(),
             Scope::Cluster => None,
         };
-        let mut pages_for_all = pages
-            .for_monitoring()
+        let mut pages_for_all = metrics::router(self.metrics.clone(), checks.clone())
+            .merge(grpc::public_router(service.clone()))
             .merge(health::router(checks.clone(), region))
             .merge(emulators.for_monitoring())
             .merge(self.console.map(console::routes).unwrap_or_default());
@@ -87,20 +84,12 @@ impl Process {
             let chaos = chaos.clone();
             axum::routing::post(move |request| chaos.serve_add_fault(request))
         };
-        let routes = pages
-            .for_clients()
+        let routes = control::router(service.clone())
+            .merge(grpc::router(service))
             .merge(chaos_pages)
             .merge(emulators.for_administration())
             .merge(clock::router(chaos.clone()))
-            .merge(lifecycle::router(
-                self.lifecycle.clone(),
-                self.others.clone(),
-                self.directory.clone(),
-                self.access.is_enforced(),
-            ))
-            .merge(members::router(checks.clone()))
             .merge(events.router())
-            .merge(requests.router())
             .route("/meridian.v1.Chaos/AddFault", add_fault)
             .route_service("/meridian.v1.Chaos/{*method}", ChaosServer::new(chaos))
             .route_service(

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use meridian_api::RequestRecord;
-use serde::{Deserialize, Serialize};
+use meridian_proto::v1::RequestBatch;
 use tokio::sync::watch;
 
 use crate::faults::active_faults::ActiveFaults;
@@ -32,14 +32,6 @@ const FAILURE_RATE: u64 = 100;
 
 /// A follower gets at most one batch in this time.
 const BATCH_INTERVAL: Duration = Duration::from_millis(50);
-
-#[derive(Default, Serialize, Deserialize)]
-pub struct Batch {
-    /// Oldest first.
-    pub requests: Vec<RequestRecord>,
-    /// How many requests so far were not logged, or left the log before this follower read them.
-    pub dropped: u64,
-}
 
 pub struct RequestLog {
     is_enabled: bool,
@@ -110,7 +102,7 @@ impl RequestLog {
     }
 
     /// The retained requests at once, and then the new ones.
-    pub fn follow(self: Arc<Self>) -> BoxStream<'static, Batch> {
+    pub fn follow(self: Arc<Self>) -> BoxStream<'static, RequestBatch> {
         let changed = self.changed.subscribe();
         let (first, next) = self.since(0);
         let state = (self, changed, next, 0);
@@ -127,15 +119,18 @@ impl RequestLog {
     }
 
     /// The retained records from this sequence number on, and the next sequence number.
-    fn since(&self, from: u64) -> (Batch, u64) {
+    fn since(&self, from: u64) -> (RequestBatch, u64) {
         let retained = self.retained();
         let all = retained.succeeded.iter().chain(&retained.failed);
         let mut new: Vec<_> = all.filter(|(it, _)| *it >= from).cloned().collect();
         let next = retained.next;
         drop(retained);
         new.sort_unstable_by_key(|(number, _)| *number);
-        let batch = Batch {
-            requests: new.iter().map(|(_, it)| RequestRecord::clone(it)).collect(),
+        let batch = RequestBatch {
+            requests: new
+                .iter()
+                .map(|(_, it)| RequestRecord::clone(it).into())
+                .collect(),
             dropped: self.dropped.load(Relaxed),
         };
         (batch, next)

@@ -25,7 +25,7 @@ const ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
 ///
 /// # Errors
 /// It is compressed, too large or incomplete. The status codes are those of tonic.
-pub(super) async fn read_message(headers: &HeaderMap, mut body: Body) -> Result<Bytes, Status> {
+pub async fn read_message(headers: &HeaderMap, mut body: Body) -> Result<Bytes, Status> {
     if headers.get(ENCODING).is_some_and(|it| it != "identity") {
         let mut status = Status::unimplemented("Compressed messages are not supported.");
         let accepted = MetadataValue::from_static("identity");

@@ -3,7 +3,7 @@
 mod caller;
 pub(crate) mod dispatch;
 mod failure;
-mod framing;
+pub(crate) mod framing;
 pub(crate) mod health;
 mod key_management;
 mod key_sets;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
+use meridian_client::{Cluster, Region};
 use meridian_kms::{KeyRef, Operation, Request, Response};
 use meridian_node::{CallInterceptor, RunningCluster};
 use meridian_proto::v1::{AddFaultRequest, Fault};
-
-use crate::client::{Cluster, Region};
 
 /// Clients for a cluster and, if it runs in this process, for its nodes.
 #[derive(Clone)]
@@ -37,7 +37,7 @@ impl Connection {
     pub async fn local(cluster: &RunningCluster) -> anyhow::Result<Connection> {
         let endpoint = format!("http://{}", reachable(cluster.front_door()));
         let client = Cluster::connect_to(&endpoint, None).await?;
-        let client = client.into_bystander(cluster);
+        let client = client.for_harness(Arc::new(cluster.chaos()));
         let mut nodes = BTreeMap::new();
         for region in cluster.regions() {
             let name = region.name.as_str();

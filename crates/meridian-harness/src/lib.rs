@@ -7,10 +7,7 @@
 //! Nothing here parses a command line or prints.
 
 pub mod app;
-pub mod call_failed;
-pub mod client;
 pub mod limits;
-pub mod signing;
 pub mod trace;
 
 mod clusters;

@@ -3,9 +3,8 @@
 use std::net::SocketAddr;
 
 use clap::{Args, ValueEnum};
-pub use meridian_harness::client::{DEFAULT_ENDPOINT, DEFAULT_REGIONS};
-
-use crate::client::Cluster;
+use meridian_client::Cluster;
+pub use meridian_client::{DEFAULT_ENDPOINT, DEFAULT_REGIONS};
 
 /// Reads an address to listen on. A port alone means 127.0.0.1.
 pub fn listen_address(text: &str) -> Result<SocketAddr, String> {
@@ -58,7 +57,7 @@ impl ClientArgs {
     /// The URL or the account is invalid, or nothing answers.
     pub async fn connect(&self) -> anyhow::Result<Cluster> {
         let cluster = Cluster::connect_to(&self.endpoint, self.account.as_deref()).await?;
-        Ok(cluster.for_command_line())
+        Ok(cluster.for_command_line(crate::activity::set))
     }
 }
 

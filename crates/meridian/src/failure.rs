@@ -3,11 +3,11 @@
 use std::fmt;
 use std::process::ExitCode;
 
+use meridian_client::CallFailed;
 pub use meridian_harness::{Advice, Interrupted, advice};
 use serde_json::json;
 
 use crate::args::OutputFormat;
-use crate::call_failed::CallFailed;
 use crate::console::{Console, bad, bold, error_document};
 
 /// Everything has been said; the process ends with this code.

@@ -2,8 +2,7 @@
 //! deployment, and the client commands for keys, faults and time.
 //!
 //! A command is one file in `commands/`: its flags and what it does. Client
-//! commands reach a cluster only through `meridian_harness::client`, by gRPC, and wait for it
-//! only through [`watch`], by the stream of a key set's state; none of them
+//! commands reach a cluster only through `meridian_client`, and none of them
 //! needs anything that another client could not use too.
 
 mod activity;
@@ -19,24 +18,17 @@ mod gallery;
 #[cfg(test)]
 mod generated;
 mod help;
-mod import;
-mod key_set;
-mod key_state;
-mod locate;
-mod material;
 mod profiles;
 mod progress;
 mod replays;
 mod report;
 mod report_files;
-mod retry;
 mod shell;
 mod signal;
 mod span;
 mod style;
 mod table;
 mod verdict;
-mod watch;
 mod web_console;
 
 use std::io::IsTerminal;
@@ -45,7 +37,6 @@ use std::time::Duration;
 
 use anyhow::Context;
 use meridian_harness::app::trust;
-use meridian_harness::{call_failed, client};
 use tokio::runtime::Runtime;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::{fmt, prelude::*};

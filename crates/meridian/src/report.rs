@@ -2,15 +2,15 @@
 //! rotation waits for.
 
 use meridian_analysis::key::KeyStatus;
+use meridian_client::key_set::{
+    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, rotating_to, short,
+};
+use meridian_client::locate::Located;
 use meridian_proto::v1::KeySetState;
 use serde_json::{Value, json};
 
 use crate::console::Console;
 use crate::export::{key_set_state, minute};
-use crate::key_set::{
-    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, rotating_to, short,
-};
-use crate::locate::Located;
 use crate::table::Table;
 
 /// Prints what the regions of the key told.
@@ -190,8 +190,8 @@ fn next_rotation(primary: &KeySetState) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key_set::CURRENT;
-    use crate::key_set::tests::state;
+    use meridian_client::key_set::CURRENT;
+    use meridian_client::test_support::state;
 
     fn names() -> Vec<String> {
         ["us", "eu", "ap"].map(str::to_owned).to_vec()

@@ -120,10 +120,24 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "meridian-client",
+        &[
+            "meridian-analysis",
+            "meridian-chaos",
+            "meridian-crypto",
+            "meridian-iam",
+            "meridian-judge",
+            "meridian-kms",
+            "meridian-proto",
+            "meridian-scenario",
+        ],
+    ),
+    (
         "meridian-harness",
         &[
             "meridian-analysis",
             "meridian-chaos",
+            "meridian-client",
             "meridian-emulators",
             "meridian-iam",
             "meridian-judge",
@@ -161,6 +175,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "meridian-analysis",
             "meridian-chaos",
+            "meridian-client",
             "meridian-cloudtrail",
             "meridian-compat",
             "meridian-crypto",

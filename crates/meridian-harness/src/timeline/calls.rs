@@ -1,13 +1,12 @@
 //! Calls: what clients of a scenario ask of a region, and how that ended for them.
 
+use meridian_client::{CallFailed, Cluster, Region};
 use meridian_kms::{Response, Timestamp};
 use meridian_proto::v1::GetClockRequest;
 use meridian_scenario::request::material;
 use meridian_scenario::{Call, CallEnd, import};
 
 use super::state::RunState;
-use crate::call_failed::CallFailed;
-use crate::client::{Cluster, Region};
 
 /// Why a call has no answer.
 enum Stopped {

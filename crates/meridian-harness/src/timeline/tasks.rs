@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use meridian_chaos::{At, Effect};
+use meridian_client::Region;
 use meridian_proto::v1::Fault;
 use meridian_scenario::{Answer, Call, CallEnd, Ending, Task};
 use tokio::sync::Mutex;
@@ -12,7 +13,6 @@ use super::call_triggers::TriggeringCall;
 use super::state::RunState;
 use super::{calls, probe, workload};
 use crate::app::AppEnv;
-use crate::client::Region;
 use crate::connection::{Connection, call_as_key_owner};
 use crate::fault_step::TRIGGERING_KEY;
 use crate::shared_faults::SharedFaults;

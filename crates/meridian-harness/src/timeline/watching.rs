@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use meridian_client::Region;
 use tokio::task::JoinSet;
 
 use super::state::RunState;
-use crate::client::Region;
 
 /// Pause before a stream is opened again that ended, or that a region refuses
 /// because it does not have the key yet.

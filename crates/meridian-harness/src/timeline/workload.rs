@@ -1,11 +1,11 @@
 //! Workload: clients in the background, each with keys of its own.
 
+use meridian_client::{Cluster, Region};
 use meridian_scenario::scenario::{Mix, Origin, Workload};
 use meridian_scenario::{Call, CallEnd};
 
 use super::calls;
 use super::state::RunState;
-use crate::client::{Cluster, Region};
 
 /// Days that a replica waits for its deletion.
 const WAITING_DAYS: i32 = 7;

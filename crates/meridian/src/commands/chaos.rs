@@ -11,6 +11,7 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use meridian_chaos::{Profile, words};
+use meridian_client::Cluster;
 use meridian_compat::fault::{from_json, to_json as document};
 use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::fault::Effect;
@@ -21,7 +22,6 @@ use meridian_proto::v1::{
 use serde_json::{Value, json};
 
 use crate::args::{ClientArgs, OutputFormat};
-use crate::client::Cluster;
 pub use crate::commands::chaos::fault::{FaultCommand, fault_step};
 use crate::console::{Console, counted};
 use crate::table::Table;

@@ -2,12 +2,12 @@
 //! everything that it says.
 
 use clap::{Args, Subcommand};
+use meridian_client::{Cluster, Region};
 use meridian_harness::{Connection, Control, Interrupt, Plan, Status, Target};
 use meridian_proto::v1::ListFaultsRequest;
 use meridian_scenario::Scenario;
 
 use crate::args::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat};
-use crate::client::{Cluster, Region};
 use crate::console::{Console, bold, dim};
 use crate::failure::{Interrupted, advice};
 use crate::progress::{self, Steps, printer};

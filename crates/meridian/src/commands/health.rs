@@ -2,9 +2,10 @@
 
 use anyhow::bail;
 use clap::Args;
+use meridian_client::Cluster;
+use meridian_proto::v1::Health;
 
 use crate::args::OutputFormat;
-use crate::client::Cluster;
 use crate::commands::up::{ListenArgs, reached};
 use crate::console::Console;
 
@@ -33,14 +34,14 @@ pub async fn run(args: HealthArgs) -> anyhow::Result<()> {
         return Ok(());
     }
     let health = cluster.health().await?;
-    if health.status == "ok" {
+    if health.status == Health::OK {
         console.say("healthy");
         return Ok(());
     }
     let regions = health
         .regions
         .iter()
-        .filter(|it| it.status == health.status);
+        .filter(|it| it.has_status(&health.status));
     let regions: Vec<&str> = regions.map(|it| it.region.as_str()).collect();
     let cause = health
         .message

@@ -18,13 +18,12 @@ mod wait;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use meridian_client::Cluster;
+use meridian_client::locate::{Located, locate};
 
 use crate::args::ClientArgs;
-use crate::client::Cluster;
 use crate::console::Console;
-use crate::locate::{Located, locate};
 use crate::shell::CommandLine;
-pub use list::aliases;
 use resume::Resume;
 use timeout::TimeoutArgs;
 

@@ -3,13 +3,14 @@
 mod filter;
 mod record;
 mod seen;
-mod source;
 
 use std::io::{ErrorKind, Write as _};
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
+use meridian_client::Cluster;
+use meridian_client::request_log::{self, Lost};
+use meridian_proto::v1::RequestBatch;
 
 use crate::activity;
 use crate::args::{ClientArgs, OutputFormat};
@@ -17,7 +18,6 @@ use crate::console::{Console, counted, warn};
 use crate::flags::whole;
 use filter::{Filter, FilterArgs};
 use seen::Seen;
-use source::{Batch, Lost, Source};
 
 const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 
@@ -41,7 +41,6 @@ pub struct LogsArgs {
 
 pub async fn run(args: LogsArgs) -> anyhow::Result<()> {
     let cluster = args.client.connect().await?;
-    let source = Source::new(cluster.endpoint())?;
     let mut printer = Printer {
         filter: Filter::new(args.filter, &cluster).await,
         format: args.client.output,
@@ -50,8 +49,8 @@ pub async fn run(args: LogsArgs) -> anyhow::Result<()> {
         dropped: 0,
     };
     let printed = match args.follow {
-        true => follow(&source, &mut printer).await,
-        false => print_retained(&source, &mut printer).await,
+        true => follow(&cluster, &mut printer).await,
+        false => print_retained(&cluster, &mut printer).await,
     };
     match printed {
         // Such as `meridian logs --follow | head`.
@@ -64,8 +63,10 @@ fn is_broken_pipe(error: &std::io::Error) -> bool {
     error.kind() == ErrorKind::BrokenPipe
 }
 
-async fn print_retained(source: &Source, printer: &mut Printer) -> anyhow::Result<()> {
-    let batch = source.retained().await.map_err(Lost::into_error)?;
+async fn print_retained(cluster: &Cluster, printer: &mut Printer) -> anyhow::Result<()> {
+    let batch = request_log::retained(cluster)
+        .await
+        .map_err(Lost::into_error)?;
     let is_empty = batch.requests.is_empty();
     if printer.print(batch)? == 0 && printer.format == OutputFormat::Table {
         Console::beside_a_program().say(match is_empty {
@@ -76,9 +77,11 @@ async fn print_retained(source: &Source, printer: &mut Printer) -> anyhow::Resul
     Ok(())
 }
 
-async fn follow(source: &Source, printer: &mut Printer) -> anyhow::Result<()> {
+async fn follow(cluster: &Cluster, printer: &mut Printer) -> anyhow::Result<()> {
     let notes = Console::beside_a_program();
-    let mut stream = source.open().await.map_err(Lost::into_error)?;
+    let mut stream = request_log::watch(cluster)
+        .await
+        .map_err(Lost::into_error)?;
     if printer.format == OutputFormat::Table {
         notes.say("following the request log; press Ctrl-C to stop");
     }
@@ -100,7 +103,7 @@ async fn follow(source: &Source, printer: &mut Printer) -> anyhow::Result<()> {
         warn(format!("lost the connection ({why}); reconnecting"));
         stream = loop {
             tokio::time::sleep(RECONNECT_PAUSE).await;
-            match source.open().await {
+            match request_log::watch(cluster).await {
                 Ok(stream) => break stream,
                 Err(Lost::Connection(_)) => {}
                 Err(Lost::ForGood(error)) => return Err(error),
@@ -122,9 +125,9 @@ struct Printer {
 
 impl Printer {
     /// Returns the number of requests that it printed.
-    fn print(&mut self, batch: Batch) -> std::io::Result<usize> {
+    fn print(&mut self, batch: RequestBatch) -> std::io::Result<usize> {
         activity::clear();
-        let matching: Vec<Value> = self.filter.apply(batch.requests);
+        let matching = self.filter.apply(batch.requests);
         let tail = self.tail.take().unwrap_or(usize::MAX);
         let shown = &matching[matching.len().saturating_sub(tail)..];
         let mut text = String::new();

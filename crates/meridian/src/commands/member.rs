@@ -2,16 +2,13 @@
 
 use std::fmt;
 
-use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use http::Method;
+use meridian_client::Cluster;
 use meridian_kms::RegionName;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::activity;
 use crate::args::ClientArgs;
-use crate::client::Cluster;
 use crate::console::{Console, bad, counted, warn};
 use crate::table::Table;
 
@@ -84,86 +81,51 @@ fn parse_node(text: &str) -> Result<Node, &'static str> {
     node.ok_or("expected a region and a node ID from 1, such as us-east-1/4")
 }
 
-/// A row of `GET /members`.
-#[derive(Deserialize)]
-struct Listed {
-    region: String,
-    id: u64,
-    role: String,
-    peer_address: String,
-    address: Option<String>,
-    version: Option<String>,
-    reachable: bool,
-    ready: bool,
-    problem: Option<String>,
-    health: Option<Health>,
-}
-
-#[derive(Deserialize)]
-struct Health {
-    reads: bool,
-    message: Option<String>,
-}
-
 pub async fn run(args: MemberArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     let cluster = args.client.connect().await?;
-    let (answer, done, unchanged) = match &args.command {
+    let (response, done, unchanged) = match &args.command {
         MemberCommand::List { region } => return list(&cluster, region.as_ref(), console).await,
         MemberCommand::Add(NodeAtAddress { node, peer_address }) => {
             activity::set(format!("waiting for {node} to copy the region's data"));
-            let body = json!({"region": node.region, "id": node.id, "peer_address": peer_address});
             (
-                call(&cluster, Method::POST, "/members", Some(body)).await?,
+                cluster
+                    .add_member(&node.region, node.id, peer_address)
+                    .await?,
                 format!("added {node}"),
                 format!("{node} is already a member"),
             )
         }
-        MemberCommand::Update(NodeAtAddress { node, peer_address }) => {
-            let body = json!({"peer_address": peer_address});
-            let path = format!("/members/{node}");
-            (
-                call(&cluster, Method::PUT, &path, Some(body)).await?,
-                format!("moved {node} to {peer_address}"),
-                format!("{node} is already at {peer_address}"),
-            )
-        }
+        MemberCommand::Update(NodeAtAddress { node, peer_address }) => (
+            cluster
+                .update_member(&node.region, node.id, peer_address)
+                .await?,
+            format!("moved {node} to {peer_address}"),
+            format!("{node} is already at {peer_address}"),
+        ),
         MemberCommand::Remove { node } => (
-            call(&cluster, Method::DELETE, &format!("/members/{node}"), None).await?,
+            cluster.remove_member(&node.region, node.id).await?,
             format!("removed {node}; you can stop it and delete its data directory"),
             format!("{node} is not a member, so nothing was removed"),
         ),
     };
-    let has_changed = answer["changed"] == true;
-    console.say(if has_changed { done } else { unchanged });
-    let members = answer["members"].as_array().into_iter().flatten();
-    let voters = members.filter(|it| it["learner"] == false).count();
-    let region = answer["region"].as_str().unwrap_or_default();
+    console.say(if response.changed { done } else { unchanged });
+    let voters = response.members.iter().filter(|it| !it.learner).count();
+    let region = &response.region;
     console.say(format!(
         "{region} has {}, of which {} must be up",
         counted(voters, "member"),
         voters / 2 + 1
     ));
-    let is_resized = has_changed && !matches!(args.command, MemberCommand::Update(_));
+    let is_resized = response.changed && !matches!(args.command, MemberCommand::Update(_));
     if is_resized && voters % 2 == 0 && !console.is_json() {
         warn(format!(
             "{voters} members tolerate no more failures than {}: add or remove another one",
             voters.saturating_sub(1)
         ));
     }
-    console.document(&answer);
+    console.document(&json!(response));
     Ok(())
-}
-
-async fn call(
-    cluster: &Cluster,
-    method: Method,
-    path: &str,
-    body: Option<Value>,
-) -> anyhow::Result<Value> {
-    let body = body.map(|it| it.to_string().into_bytes());
-    let answer = cluster.request(method, path, body.unwrap_or_default());
-    serde_json::from_slice(&answer.await?).context("parsing the response")
 }
 
 async fn list(
@@ -171,12 +133,7 @@ async fn list(
     region: Option<&RegionName>,
     console: Console,
 ) -> anyhow::Result<()> {
-    let path = match region {
-        Some(region) => format!("/members/{region}"),
-        None => "/members".to_owned(),
-    };
-    let answer = call(cluster, Method::GET, &path, None).await?;
-    let members = Vec::<Listed>::deserialize(&answer["members"]).context("parsing the response")?;
+    let response = cluster.list_members(region).await?;
     let mut table = Table::new([
         "NODE",
         "ROLE",
@@ -185,7 +142,7 @@ async fn list(
         "CLIENT ADDRESS",
         "VERSION",
     ]);
-    for it in &members {
+    for it in &response.members {
         let state = match (it.ready, it.reachable || it.problem.is_some()) {
             (true, _) => "ready",
             _ if it.health.as_ref().is_some_and(|it| it.reads) => "read-only",
@@ -202,15 +159,17 @@ async fn list(
         ]);
     }
     console.table(&table);
-    let problems = members
-        .into_iter()
-        .filter_map(|it| it.problem.or_else(|| it.health?.message));
-    let mut problems: Vec<String> = problems.collect();
+    let problems = response.members.iter().filter_map(|it| {
+        it.problem
+            .as_ref()
+            .or_else(|| it.health.as_ref()?.message.as_ref())
+    });
+    let mut problems: Vec<&String> = problems.collect();
     // The nodes of a region often have the same one.
     problems.dedup();
     for problem in problems {
         console.say(format!("{} {problem}", bad("problem:")));
     }
-    console.document(&answer);
+    console.document(&json!(response));
     Ok(())
 }

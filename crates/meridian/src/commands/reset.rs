@@ -1,8 +1,7 @@
 //! `meridian reset`: returns a running cluster to its seed.
 
-use anyhow::Context as _;
 use clap::Args;
-use serde_json::Value;
+use serde_json::json;
 
 use crate::args::ClientArgs;
 use crate::console::Console;
@@ -15,14 +14,13 @@ pub struct ResetArgs {
 
 pub async fn run(args: ResetArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let answer = args.client.connect().await?.post("/reset").await?;
-    let answer: Value = serde_json::from_slice(&answer).context("parsing the response")?;
+    let response = args.client.connect().await?.reset().await?;
     console.say("reset the cluster");
-    match (&answer["others_reset"], answer["others_error"].as_str()) {
+    match (response.others_reset, &response.others_error) {
         (_, Some(why)) => console.say(format!("could not reset the other services: {why}")),
-        (Value::Bool(true), _) => console.say("reset the other services"),
+        (Some(true), _) => console.say("reset the other services"),
         _ => {}
     }
-    console.document(&answer);
+    console.document(&json!(response));
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::process::ExitStatus;
 
 use anyhow::Context;
 use clap::Args;
+use meridian_client::Cluster;
 use meridian_harness::app::aws_proxy::AwsProxy;
 use meridian_harness::app::{AppEnv, Exit, env_var, spawn};
 use rustix::process::{Pid, Signal, kill_process};
@@ -13,7 +14,6 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::activity;
 use crate::args::DEFAULT_ENDPOINT;
-use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::EndWith;
 use crate::progress::{Steps, printer};

@@ -71,7 +71,7 @@ fn restore(console: Console, file: &Path, config: &NodeConfig) -> anyhow::Result
 }
 
 async fn save(console: Console, client: &ClientArgs, file: &Path) -> anyhow::Result<()> {
-    let bytes = client.connect().await?.post("/snapshot").await?;
+    let bytes = client.connect().await?.save_snapshot().await?;
     let snapshot = Snapshot::from_bytes(&bytes).context("reading the cluster's snapshot")?;
     snapshot.write(file)?;
     let (regions, keys) = (snapshot.regions(), snapshot.key_count());

@@ -5,11 +5,10 @@ use std::time::Duration;
 use clap::Args;
 use meridian_chaos::words;
 use meridian_proto::v1::fault::At;
-use meridian_proto::v1::{Fault, ListFaultsRequest};
+use meridian_proto::v1::{Fault, Health, ListFaultsRequest, NodeStatus, RegionStatus};
 use serde_json::{Value, json};
 
 use crate::args::ClientArgs;
-use crate::client::{RegionHealth, RegionStatus};
 use crate::console::{Console, bad};
 use crate::failure::EndWith;
 use crate::table::Table;
@@ -65,6 +64,7 @@ pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     for region in &regions {
         let name = &region.region;
         let health = health.regions.iter().find(|it| it.region == *name);
+        let health = health.and_then(|it| it.health.as_ref());
         documents.push(document(region, health, &faults));
         if unseeded.contains(name) {
             console.say(format!("{name} is still loading the seed file"));
@@ -80,7 +80,7 @@ pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     }
 }
 
-fn outage(region: &RegionStatus, health: Option<&RegionHealth>) -> Option<String> {
+fn outage(region: &RegionStatus, health: Option<&Health>) -> Option<String> {
     let name = &region.region;
     let Some(health) = health else {
         // A cluster of an earlier release reports only its leaders.
@@ -106,7 +106,7 @@ fn table(regions: &[RegionStatus], faults: &[Fault]) -> Table {
             count(faults, &it.region).to_string(),
             match up {
                 0 => "unknown".to_owned(),
-                _ => time(it.clock_offset_ms),
+                _ => time(it.clock_offset_ms.unsigned_abs()),
             },
         ]);
     }
@@ -120,10 +120,29 @@ fn time(offset_ms: u64) -> String {
     }
 }
 
-fn document(region: &RegionStatus, health: Option<&RegionHealth>, faults: &[Fault]) -> Value {
-    let mut document = json!(region);
-    document["health"] = json!(health);
-    document["faults"] = json!(count(faults, &region.region));
+fn document(region: &RegionStatus, health: Option<&Health>, faults: &[Fault]) -> Value {
+    let nodes = |nodes: &[NodeStatus]| nodes.iter().map(node_document).collect::<Value>();
+    let mut document = json!({
+        "region": region.region,
+        "leader": region.leader,
+        "clock_offset_ms": region.clock_offset_ms,
+        "nodes": nodes(&region.nodes),
+        "health": health,
+        "faults": count(faults, &region.region),
+    });
+    if !region.non_members.is_empty() {
+        document["non_members"] = nodes(&region.non_members);
+    }
+    document
+}
+
+fn node_document(node: &NodeStatus) -> Value {
+    let mut document = json!({"id": node.id, "reachable": node.reachable});
+    for (name, value) in [("version", &node.version), ("problem", &node.problem)] {
+        if let Some(value) = value {
+            document[name] = json!(value);
+        }
+    }
     document
 }
 

@@ -1,19 +1,21 @@
 //! `meridian key import --again`: puts material back wherever a region of the key lacks it.
 
+use meridian_client::import::{Import, ImportType, is_unknown_material};
+use meridian_client::key_set::{
+    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, short,
+};
+use meridian_client::locate::Located;
+use meridian_client::material::MaterialBytes;
+use meridian_client::watch::Watch;
+use meridian_client::{Cluster, key_state};
 use prost_types::Timestamp;
 
 use super::conditions::WAITING_FOR_ACKNOWLEDGEMENTS;
 use super::show::first_look;
 use super::spread::Spread;
-use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
-use crate::import::{Import, ImportType, is_unknown_material};
-use crate::key_set::{IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, short};
-use crate::locate::Located;
-use crate::material::MaterialBytes;
-use crate::watch::Watch;
-use crate::{key_state, report};
+use crate::report;
 
 /// A material that regions know but do not hold.
 struct Gap {
@@ -180,8 +182,8 @@ impl Gap {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key_set::CURRENT;
-    use crate::key_set::tests::state;
+    use meridian_client::key_set::CURRENT;
+    use meridian_client::test_support::state;
 
     #[test]
     fn a_region_whose_stream_is_being_reopened_is_waited_for() {

@@ -3,16 +3,17 @@
 use std::time::{Duration, Instant};
 
 use meridian_analysis::key::Level;
+use meridian_client::key_set::{
+    KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, is_imported,
+};
+use meridian_client::locate::{Located, regions_of};
+use meridian_client::watch::{Watch, WatchUpdate};
+use meridian_client::{CallFailed, Cluster, Region, key_state};
 use meridian_proto::v1::KeySetState;
 
 use super::spread::Spread;
-use crate::call_failed::CallFailed;
-use crate::client::{Cluster, Region};
 use crate::console::Console;
-use crate::key_set::{KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, is_imported};
-use crate::locate::{Located, regions_of};
-use crate::watch::{Watch, WatchUpdate};
-use crate::{activity, key_state, report};
+use crate::{activity, report};
 
 /// How often a wait for replication checks whether a fault blocks it.
 const FAULT_CHECK_INTERVAL: Duration = Duration::from_secs(2);

@@ -5,28 +5,24 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use futures::future::join_all;
-use meridian_crypto::{Entropy, OsEntropy};
-use meridian_kms::{KeyId, Request};
-use meridian_proto::v1::{CreateAliasRequest, CreateKeyRequest, KeySetState, Tag};
+use meridian_client::import::Import;
+use meridian_client::key_set::KeySet;
+use meridian_client::key_writes::{create, create_alias, new_key_id};
+use meridian_client::locate::{Located, alias_name, served_region};
+use meridian_client::material::MaterialSource;
+use meridian_client::watch::Watch;
+use meridian_client::{Cluster, Region, key_state};
+use meridian_kms::KeyId;
+use meridian_proto::v1::{CreateKeyRequest, KeySetState};
 use meridian_scenario::import::takes_32_bytes;
 
-use super::new_material::{self, is_imported_in};
+use super::new_material;
 use super::resume::Resume;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use crate::client::{Cluster, Region};
 use crate::console::Console;
 use crate::failure::advice;
-use crate::import::Import;
-use crate::key_set::KeySet;
-use crate::locate::{Located, alias_name, served_region};
-use crate::material::MaterialSource;
-use crate::watch::Watch;
-use crate::{activity, key_state, report, retry};
-
-/// CreateKey has no idempotency token, so the command chooses the key ID with this tag. The cluster
-/// does not store it.
-const KEY_ID_TAG: &str = "_meridian_key_id_";
+use crate::report;
 
 /// How long to wait for stale reads to show the new key. A fault can hide it for any time.
 const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -116,7 +112,7 @@ pub async fn run(
     let is_random = args.material == Some(MaterialSource::Random);
     let mut abandoned = None;
     if let Some(id) = current_material(&existing).filter(|_| is_random)
-        && !is_imported_in(&key.regions, &key.key_id, id).await?
+        && !key_state::is_imported_in(&key.regions, &key.key_id, id).await?
     {
         // A key's first material is current at once. It cannot be replaced, and may have been used.
         let old = std::mem::replace(&mut key.key_id, new_key_id(multi_region));
@@ -147,8 +143,14 @@ pub async fn run(
         )?;
     }
     if existing.is_none() {
+        let request = CreateKeyRequest {
+            key_spec: args.spec.clone(),
+            key_usage: args.usage.clone(),
+            description: args.description.clone(),
+            ..Default::default()
+        };
         // A cluster of an earlier release chooses the ID itself.
-        key.key_id = create(&key, &args).await?;
+        key.key_id = create(&key, request).await?;
         resume.set_option("--resume", &key.key_id);
         Spread::steps(console, &key).step(key.primary().name(), &format!("created {}", key.key_id));
     }
@@ -225,12 +227,6 @@ fn key_id(text: &str) -> Result<String, &'static str> {
     Ok(id.to_string())
 }
 
-fn new_key_id(multi_region: bool) -> String {
-    let mut random = [0; 16];
-    OsEntropy.fill(&mut random);
-    KeyId::from_random(random, multi_region).to_string()
-}
-
 /// Refuses what AWS would refuse halfway through.
 fn check(args: &CreateArgs) -> anyhow::Result<()> {
     let external = args.origin == Origin::External;
@@ -255,38 +251,6 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Creates the primary key, and returns its ID.
-async fn create(key: &Located, args: &CreateArgs) -> anyhow::Result<String> {
-    let request = CreateKeyRequest {
-        origin: Some(args.origin.as_str().to_owned()),
-        multi_region: Some(key.multi_region),
-        tags: vec![Tag {
-            tag_key: Some(KEY_ID_TAG.to_owned()),
-            tag_value: Some(key.key_id.clone()),
-        }],
-        key_spec: args.spec.clone(),
-        key_usage: args.usage.clone(),
-        description: args.description.clone(),
-        ..Default::default()
-    };
-    let send = async |region: &Region| match region.create_key(request.clone()).await {
-        Ok(response) => Ok(response
-            .key_metadata
-            .and_then(|it| it.key_id)
-            .unwrap_or_default()),
-        // Only an earlier attempt can have used this ID.
-        Err(failed) if failed.is("AlreadyExistsException") => Ok(key.key_id.clone()),
-        Err(failed) => Err(failed),
-    };
-    let find_result = async || {
-        Ok(key_state::find(key.primary(), &key.key_id)
-            .await?
-            .map(|it| it.key_id))
-    };
-    activity::set("creating the key");
-    Ok(retry::at_most_once(key.primary(), send, find_result).await?)
-}
-
 /// The region of the key, then those of its replicas, in the order of `key show`.
 fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>> {
     let find = |name: &String| served_region(&served, name);
@@ -306,22 +270,6 @@ fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>>
     Ok(chosen)
 }
 
-/// Names the key in each of its regions: aliases are not shared by regions.
-async fn create_alias(key: &Located, alias: &str, is_resumed: bool) -> anyhow::Result<()> {
-    let request = Request::CreateAlias(CreateAliasRequest {
-        alias_name: Some(alias.to_owned()),
-        target_key_id: Some(key.key_id.clone()),
-    });
-    for region in &key.regions {
-        activity::set(format!("creating {alias} in {}", region.name()));
-        let exists = async || key_state::has_alias(region, &key.key_id, alias).await;
-        if !(is_resumed && exists().await?) {
-            retry::write(region, &request, exists).await?;
-        }
-    }
-    Ok(())
-}
-
 /// Whether the region has the key, and no longer makes it; with material given,
 /// whether it is usable too.
 fn is_made(set: &KeySet, region: &str, with_material: bool) -> bool {
@@ -333,8 +281,8 @@ fn is_made(set: &KeySet, region: &str, with_material: bool) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key_set::CURRENT;
-    use crate::key_set::tests::state;
+    use meridian_client::key_set::CURRENT;
+    use meridian_client::test_support::state;
 
     #[test]
     fn a_key_is_made_when_its_region_says_so() {

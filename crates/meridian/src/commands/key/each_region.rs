@@ -5,6 +5,9 @@ use clap::{Args, Subcommand};
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
+use meridian_client::key_set::{TRANSIENT_STATES, short};
+use meridian_client::locate::{Located, alias_name};
+use meridian_client::{Cluster, Region, key_state, key_writes};
 use meridian_kms::Request;
 use meridian_proto::v1::*;
 
@@ -13,14 +16,10 @@ use super::resume::Resume;
 use super::show::first_look;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use crate::call_failed::CallFailed;
-use crate::client::{Cluster, Region};
 use crate::console::{Console, bad};
 use crate::failure::advice;
 use crate::flags::whole;
-use crate::key_set::{TRANSIENT_STATES, material, short};
-use crate::locate::{Located, alias_name};
-use crate::{key_state, report, retry};
+use crate::report;
 
 #[derive(Subcommand)]
 pub enum Command {
@@ -103,10 +102,7 @@ pub async fn run(
         spread
             .wait_while(cluster, region, command.blocking_states())
             .await?;
-        retry::write(region, &request, async || {
-            is_applied(&request, region, &key.key_id).await
-        })
-        .await
+        key_writes::send(region, &key.key_id, &request).await
     };
     // Replicas forget pending material that the primary has deleted, so it comes last. Otherwise,
     // a region that is down must not delay the others.
@@ -147,27 +143,6 @@ pub async fn run(
         report::print(console, &key, watch.with_faults().await);
     }
     Ok(())
-}
-
-/// Whether the region shows the effect of a request whose response was lost.
-async fn is_applied(request: &Request, region: &Region, key_id: &str) -> Result<bool, CallFailed> {
-    let has_alias = async |alias: &Option<String>| {
-        key_state::has_alias(region, key_id, alias.as_deref().unwrap_or_default()).await
-    };
-    let state = key_state::get(region, key_id).await?;
-    Ok(match request {
-        Request::EnableKey(_) => state.key_state == "Enabled",
-        Request::DisableKey(_) => state.key_state == "Disabled",
-        Request::ScheduleKeyDeletion(_) => key_state::is_pending_deletion(&state),
-        Request::CancelKeyDeletion(_) => !key_state::is_pending_deletion(&state),
-        Request::DeleteImportedKeyMaterial(it) => {
-            let material = material(&state, it.key_material_id.as_deref().unwrap_or_default());
-            material.is_none_or(|it| it.import_state.as_deref() == Some("PENDING_IMPORT"))
-        }
-        Request::CreateAlias(it) => has_alias(&it.alias_name).await?,
-        Request::DeleteAlias(it) => !has_alias(&it.alias_name).await?,
-        _ => false,
-    })
 }
 
 impl Command {

@@ -5,6 +5,10 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
+use meridian_client::Cluster;
+use meridian_client::import::Import;
+use meridian_client::key_set::{CURRENT, KeySet, NON_CURRENT, is_imported, short};
+use meridian_client::material::MaterialSource;
 use meridian_proto::v1::GetClockRequest;
 use prost_types::Timestamp;
 use serde_json::json;
@@ -16,12 +20,8 @@ use super::show::first_look;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
 use super::{KeyRef, again};
-use crate::client::Cluster;
 use crate::console::Console;
 use crate::failure::advice;
-use crate::import::Import;
-use crate::key_set::{CURRENT, KeySet, NON_CURRENT, is_imported, short};
-use crate::material::MaterialSource;
 use crate::report;
 
 #[derive(Args)]
@@ -210,7 +210,10 @@ impl ExpiryArgs {
                 // GetClock fails while any region is down.
                 None => {
                     let regions = cluster.status().await?;
-                    let offset = regions.iter().map(|it| it.clock_offset_ms).max();
+                    let offset = regions
+                        .iter()
+                        .map(|it| it.clock_offset_ms.unsigned_abs())
+                        .max();
                     SystemTime::now() + Duration::from_millis(offset.unwrap_or_default())
                 }
             };

@@ -4,19 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
 use futures::{StreamExt, TryStreamExt, stream};
-use meridian_proto::v1::{
-    KeyMetadata, KeySetState, ListAliasesRequest, ListAliasesResponse, ListKeysRequest,
-    ListKeysResponse,
-};
+use meridian_client::key_list::{aliases, key_ids};
+use meridian_client::key_set::{PENDING_IMPORT_AND_ROTATION, pending};
+use meridian_client::{CallFailed, Cluster, Region, key_state, retry};
+use meridian_proto::v1::{KeyMetadata, KeySetState};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::call_failed::CallFailed;
-use crate::client::{Cluster, Region};
 use crate::console::Console;
-use crate::key_set::{PENDING_IMPORT_AND_ROTATION, pending};
 use crate::table::Table;
-use crate::{key_state, retry};
 
 /// How many keys of a region are asked for at a time.
 const CALLS_AT_ONCE: usize = 32;
@@ -115,48 +111,6 @@ async fn ask(region: &Region) -> Result<Told, CallFailed> {
         keys: keys.into_iter().flatten().collect(),
         aliases: aliases(region).await?,
     })
-}
-
-async fn key_ids(region: &Region) -> Result<Vec<String>, CallFailed> {
-    let (mut ids, mut marker) = (Vec::new(), None);
-    loop {
-        let request = ListKeysRequest {
-            limit: Some(1000),
-            marker,
-            ..Default::default()
-        };
-        let ListKeysResponse {
-            keys, next_marker, ..
-        } = retry::idempotent(region, async |it| it.list_keys(request.clone()).await).await?;
-        ids.extend(keys.into_iter().filter_map(|key| key.key_id));
-        if next_marker.is_none() {
-            return Ok(ids);
-        }
-        marker = next_marker;
-    }
-}
-
-/// Pairs of a key ID and an alias.
-pub async fn aliases(region: &Region) -> Result<Vec<(String, String)>, CallFailed> {
-    let (mut found, mut marker) = (Vec::new(), None);
-    loop {
-        let request = ListAliasesRequest {
-            limit: Some(100),
-            marker,
-            ..Default::default()
-        };
-        let ListAliasesResponse {
-            aliases,
-            next_marker,
-            ..
-        } = retry::idempotent(region, async |it| it.list_aliases(request.clone()).await).await?;
-        let named = aliases.into_iter();
-        found.extend(named.filter_map(|alias| Some((alias.target_key_id?, alias.alias_name?))));
-        if next_marker.is_none() {
-            return Ok(found);
-        }
-        marker = next_marker;
-    }
 }
 
 /// Nothing if the key was deleted after the region had listed it.

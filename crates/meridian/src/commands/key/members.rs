@@ -2,20 +2,19 @@
 //! the primary.
 
 use clap::Args;
-use meridian_kms::Request;
-use meridian_proto::v1::{KeySetState, UpdatePrimaryRegionRequest};
+use meridian_client::key_set::{KeySet, TRANSIENT_STATES};
+use meridian_client::locate::Located;
+use meridian_client::watch::Watch;
+use meridian_client::{Cluster, key_writes};
+use meridian_proto::v1::KeySetState;
 
 use super::KeyRef;
 use super::conditions::ready_primary;
 use super::resume::Resume;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use crate::client::Cluster;
 use crate::console::Console;
-use crate::key_set::{KeySet, TRANSIENT_STATES};
-use crate::locate::Located;
-use crate::watch::Watch;
-use crate::{activity, key_state, report, retry};
+use crate::report;
 
 #[derive(Args)]
 pub struct ReplicateArgs {
@@ -81,16 +80,7 @@ pub async fn move_primary(
             .wait_while(cluster, target, &TRANSIENT_STATES)
             .await?;
     }
-    let request = Request::UpdatePrimaryRegion(UpdatePrimaryRegionRequest {
-        key_id: Some(key.key_id.clone()),
-        primary_region: Some(args.to.clone()),
-    });
-    let is_applied = async || {
-        let state = key_state::get(key.primary(), &key.key_id).await?;
-        Ok(state.handing_over_to.unwrap_or(state.primary_region) == args.to)
-    };
-    activity::set("changing the primary region");
-    retry::write(key.primary(), &request, is_applied).await?;
+    key_writes::update_primary_region(&key, &args.to).await?;
     let begun = format!("changing the primary region to {}", args.to);
     Spread::steps(console, &key).step(key.primary().name(), &begun);
     key.regions

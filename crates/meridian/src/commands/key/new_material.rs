@@ -3,20 +3,18 @@
 use std::path::Path;
 
 use clap::Args;
-use meridian_kms::Request;
-use meridian_proto::v1::{DeleteImportedKeyMaterialRequest, KeySetMaterial, KeySetState};
+use meridian_client::import::has_code;
+use meridian_client::key_set::{KeySet, pending, short};
+use meridian_client::locate::Located;
+use meridian_client::material::MaterialBytes;
+use meridian_client::{CallFailed, Region, key_writes};
+use meridian_proto::v1::{KeySetMaterial, KeySetState};
 
 use super::resume::Resume;
 use super::spread::Spread;
-use crate::call_failed::CallFailed;
-use crate::client::Region;
 use crate::console::Console;
 use crate::failure::{Explained, advice};
-use crate::import::has_code;
-use crate::key_set::{KeySet, PENDING_IMPORT_AND_ROTATION, is_imported, material, pending, short};
-use crate::locate::Located;
-use crate::material::MaterialBytes;
-use crate::{activity, key_state, report, retry};
+use crate::report;
 
 /// The value of `--resume-after` for a key without key material.
 const NO_MATERIAL: &str = "none";
@@ -109,58 +107,16 @@ pub fn save(
     Ok(())
 }
 
-/// Whether every one of the regions has imported the material.
-pub async fn is_imported_in(
-    regions: &[Region],
-    key_id: &str,
-    id: &str,
-) -> Result<bool, CallFailed> {
-    for region in regions {
-        let state = key_state::find(region, key_id).await?;
-        if !state.is_some_and(|it| is_imported(&it, id)) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-/// Whether no region can have encrypted with the material, and no rotation to it can be accepted.
-fn is_unused(primary: &KeySetState, id: &str) -> bool {
-    primary.role == "PRIMARY"
-        && material(primary, id)
-            .is_some_and(|it| it.key_material_state == PENDING_IMPORT_AND_ROTATION)
-}
-
-/// Deletes random material whose bytes are lost, if it is unused and one of `regions` lacks it.
-/// Returns whether it is gone.
+/// Returns whether the material is gone, and prints that if so.
 pub async fn discard_if_incomplete(
     spread: &Spread<'_>,
     regions: &[Region],
     id: &str,
 ) -> Result<bool, CallFailed> {
-    let (primary, key_id) = (spread.key.primary(), &spread.key.key_id);
-    let request = Request::DeleteImportedKeyMaterial(DeleteImportedKeyMaterialRequest {
-        key_id: Some(key_id.clone()),
-        key_material_id: Some(id.to_owned()),
-    });
-    activity::set(format!(
-        "checking which regions have imported {}",
-        short(id)
-    ));
-    // The same request would delete current material, so every attempt checks again, and reads
-    // the primary last.
-    let check_and_delete = async |attempt: &Region| {
-        let is_complete = is_imported_in(regions, key_id, id).await?;
-        let state = key_state::get(primary, key_id).await?;
-        if is_complete || !is_unused(&state, id) {
-            return Ok(material(&state, id).is_none());
-        }
-        attempt.call(&request).await.map(|_| true)
-    };
-    let is_gone = retry::idempotent(primary, check_and_delete).await?;
+    let is_gone = key_writes::discard_if_incomplete(spread.key, regions, id).await?;
     if is_gone {
         spread.step(
-            primary.name(),
+            spread.key.primary().name(),
             &format!("discarded {}, which was never used", short(id)),
         );
     }
@@ -205,23 +161,8 @@ pub fn explain_pending(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key_set::tests::state;
-    use crate::key_set::{CURRENT, NON_CURRENT, PENDING_ROTATION};
-
-    #[test]
-    fn only_the_primary_can_tell_that_material_is_unused() {
-        for name in [
-            CURRENT,
-            NON_CURRENT,
-            PENDING_ROTATION,
-            PENDING_IMPORT_AND_ROTATION,
-        ] {
-            let mut key = state(&[("m", name, true)]);
-            assert!(!is_unused(&key, "m"), "{name}");
-            key.role = "PRIMARY".into();
-            assert_eq!(is_unused(&key, "m"), name == PENDING_IMPORT_AND_ROTATION);
-        }
-    }
+    use meridian_client::key_set::{CURRENT, NON_CURRENT};
+    use meridian_client::test_support::state;
 
     #[test]
     fn a_resumed_command_continues_with_the_next_material() {

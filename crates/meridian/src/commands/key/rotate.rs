@@ -3,8 +3,15 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use meridian_kms::Request;
-use meridian_proto::v1::{KeySetState, RotateKeyOnDemandRequest};
+use meridian_client::import::Import;
+use meridian_client::key_set::{
+    CURRENT, KeySet, NON_CURRENT, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, pending,
+    short,
+};
+use meridian_client::material::MaterialSource;
+use meridian_client::watch::Watch;
+use meridian_client::{Cluster, key_writes};
+use meridian_proto::v1::KeySetState;
 
 use super::KeyRef;
 use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
@@ -14,19 +21,9 @@ use super::resume::Resume;
 use super::show::first_look;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use crate::call_failed::CallFailed;
-use crate::client::Cluster;
 use crate::console::{Console, good};
 use crate::failure::advice;
-use crate::import::Import;
-use crate::key_set::{
-    CURRENT, KeySet, NON_CURRENT, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, pending,
-    short,
-};
-use crate::locate::Located;
-use crate::material::MaterialSource;
-use crate::watch::Watch;
-use crate::{activity, key_state, report, retry};
+use crate::report;
 
 #[derive(Args)]
 pub struct RotateArgs {
@@ -168,7 +165,7 @@ async fn rotate(
             .wait_unless_blocked(WAITING_FOR_ACKNOWLEDGEMENTS, is_done, watch)
             .await?;
     }
-    start_rotation(key, old).await?;
+    key_writes::start_rotation(key, old).await?;
     console.say(format!("{}  rotation accepted", key.primary().name()));
     wait_for_rotation(old, spread, watch).await
 }
@@ -198,22 +195,6 @@ async fn import(
         resume,
     )?;
     spread.import(&import, &spread.key.regions, watch).await
-}
-
-/// Sends RotateKeyOnDemand, unless a rotation away from the material `old` has started.
-async fn start_rotation(key: &Located, old: Option<&String>) -> Result<(), CallFailed> {
-    activity::set("starting the rotation");
-    let has_started = async || {
-        let state = key_state::get(key.primary(), &key.key_id).await?;
-        Ok(state.rotation.is_some() || state.current_key_material_id.as_ref() != old)
-    };
-    if has_started().await? {
-        return Ok(());
-    }
-    let request = Request::RotateKeyOnDemand(RotateKeyOnDemandRequest {
-        key_id: Some(key.key_id.clone()),
-    });
-    retry::write(key.primary(), &request, has_started).await
 }
 
 /// Waits until all regions have the same current material, and it is not `old`.

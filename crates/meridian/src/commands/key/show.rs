@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use clap::Args;
+use meridian_client::Cluster;
+use meridian_client::locate::Located;
+use meridian_client::watch::Watch;
 
 use super::KeyRef;
 use super::spread::Spread;
-use crate::client::Cluster;
 use crate::console::Console;
-use crate::locate::Located;
-use crate::watch::Watch;
 use crate::{activity, report};
 
 /// How long a region may take to tell its state before it counts as silent.

@@ -1,17 +1,14 @@
 //! A key or one of its materials into several regions, with a progress line for each.
 
-use meridian_kms::Request;
-use meridian_proto::v1::ReplicateKeyRequest;
+use meridian_client::import::{Import, ImportProgress, ImportType, Imported, is_unknown_material};
+use meridian_client::key_set::{KeySet, TRANSIENT_STATES, pending, short};
+use meridian_client::locate::Located;
+use meridian_client::watch::{RegionChange, Watch, WatchUpdate};
+use meridian_client::{CallFailed, Region, key_writes};
 use serde_json::json;
 
-use crate::call_failed::CallFailed;
-use crate::client::Region;
 use crate::console::{Console, bad, good};
-use crate::import::{Import, ImportProgress, ImportType, Imported, is_unknown_material};
-use crate::key_set::{KeySet, TRANSIENT_STATES, pending, short};
-use crate::locate::Located;
-use crate::watch::{RegionChange, Watch, WatchUpdate};
-use crate::{activity, key_state, report, retry};
+use crate::{activity, report};
 
 /// Which key, and how much of what happens to it is shown.
 pub struct Spread<'a> {
@@ -37,18 +34,7 @@ impl<'a> Spread<'a> {
     /// If it refuses one; those after it have not been tried.
     pub async fn replicate(&self, replicas: &[Region]) -> Result<(), CallFailed> {
         for replica in replicas {
-            let request = ReplicateKeyRequest {
-                key_id: Some(self.key.key_id.clone()),
-                replica_region: Some(replica.name().to_owned()),
-                ..Default::default()
-            };
-            let primary = self.key.primary();
-            let is_applied = async || {
-                let members = key_state::get(primary, &self.key.key_id).await?.members;
-                Ok(members.iter().any(|it| it.region == replica.name()))
-            };
-            activity::set(format!("replicating the key to {}", replica.name()));
-            retry::write(primary, &Request::ReplicateKey(request), is_applied).await?;
+            key_writes::replicate(self.key, replica.name()).await?;
             self.step(replica.name(), "creating the replica key");
         }
         Ok(())

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use clap::Args;
+use meridian_client::CallFailed;
 use serde_json::json;
 
 use super::resume::Resume;
 use crate::args::OutputFormat;
-use crate::call_failed::CallFailed;
 use crate::failure::{self, EndWith, Explained, Interrupted};
 use crate::signal::asked_to_end;
 use crate::{activity, span};

@@ -2,6 +2,10 @@
 
 use clap::builder::PossibleValuesParser;
 use clap::{ArgGroup, Args};
+use meridian_client::Cluster;
+use meridian_client::key_set::{KeySet, NON_CURRENT, material, short};
+use meridian_client::locate::{Located, served_region};
+use meridian_client::watch::Watch;
 use meridian_kms::{KeyState, MaterialState};
 use meridian_proto::v1::KeySetState;
 
@@ -10,12 +14,8 @@ use super::new_material::id_prefix;
 use super::show::wait_for_first_states;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use crate::client::Cluster;
 use crate::console::Console;
-use crate::key_set::{KeySet, NON_CURRENT, material, short};
-use crate::locate::{Located, served_region};
 use crate::report;
-use crate::watch::Watch;
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("condition").required(true).args(["state", "material_state"]))]

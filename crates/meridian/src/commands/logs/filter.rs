@@ -5,13 +5,13 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use clap::Args;
 use futures::future::join_all;
+use meridian_client::Cluster;
+use meridian_client::key_list::aliases;
+use meridian_client::locate::alias_name;
 use meridian_kms::KeyId;
-use serde_json::Value;
+use meridian_proto::v1::LoggedRequest;
 
-use super::record::{field, is_failed};
-use crate::client::Cluster;
-use crate::commands::key::aliases;
-use crate::locate::alias_name;
+use super::record::is_failed;
 
 /// A region that is down must not hold up the log that explains it.
 const ALIAS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -81,10 +81,10 @@ impl Filter {
         }
     }
 
-    pub fn apply(&mut self, mut records: Vec<Value>) -> Vec<Value> {
+    pub fn apply(&mut self, mut records: Vec<LoggedRequest>) -> Vec<LoggedRequest> {
         // The log itself says which key an alias meant, also if it is newer than this command.
         for record in &records {
-            let (named, id) = (field(record, "key_id"), key_id(field(record, "key_arn")));
+            let (named, id) = (record.key_id(), key_id(record.key_arn()));
             if self.is_alias(named) && !id.is_empty() && self.key_ids.len() < KEYS_MAX {
                 self.key_ids.insert(id.to_owned());
             }
@@ -98,27 +98,26 @@ impl Filter {
         self.alias.as_deref().is_some_and(|it| name == Some(it))
     }
 
-    fn matches(&self, record: &Value) -> bool {
+    fn matches(&self, record: &LoggedRequest) -> bool {
         let args = &self.args;
-        let is_one_of = |name: &str, values: &[String]| {
-            let value = field(record, name);
+        let is_one_of = |value: &str, values: &[String]| {
             values.is_empty() || values.iter().any(|it| it.eq_ignore_ascii_case(value))
         };
         let is_key = |key: &String| {
-            let names = [field(record, "key_id"), field(record, "key_arn")];
+            let names = [record.key_id(), record.key_arn()];
             let means_it = |it: &str| self.is_alias(it) || self.key_ids.contains(key_id(it));
             names.into_iter().any(|it| it == key || means_it(it))
         };
-        let is_caller = |text: &String| field(record, "caller").contains(text.as_str());
-        let time_ms = record["time_ms"].as_u64().unwrap_or_default();
+        let is_caller = |text: &String| record.caller().contains(text.as_str());
+        let time_ms = u128::try_from(record.time_ms).unwrap_or_default();
         (!args.failed || is_failed(record))
-            && (args.all || record["lookup"] != true)
-            && is_one_of("region", &args.region)
-            && is_one_of("operation", &args.operation)
-            && is_one_of("result", &args.result)
+            && (args.all || !record.lookup)
+            && is_one_of(record.region(), &args.region)
+            && is_one_of(&record.operation, &args.operation)
+            && is_one_of(&record.result, &args.result)
             && args.key.as_ref().is_none_or(is_key)
             && args.caller.as_ref().is_none_or(is_caller)
-            && u128::from(time_ms) >= self.since_ms
+            && time_ms >= self.since_ms
     }
 }
 
@@ -151,14 +150,15 @@ mod tests {
         let arn = format!("arn:aws:kms:us-east-1:000000000000:key/{ID}");
         let now = u64::try_from(UNIX_EPOCH.elapsed().unwrap().as_millis()).unwrap();
         let records = vec![
-            json!({"n": 0, "result": "ok", "key_arn": arn, "time_ms": now}),
-            json!({"n": 1, "result": "ok", "key_arn": arn, "key_id": "alias/a"}),
-            json!({"n": 2, "result": "NotFoundException", "key_id": "alias/ab"}),
-            json!({"n": 3, "result": "ok", "lookup": true, "operation": "ListKeys"}),
-            json!({"n": 4, "result": "ok", "client": "console", "operation": "Encrypt"}),
+            json!({"id": "0", "result": "ok", "key_arn": arn, "time_ms": now}),
+            json!({"id": "1", "result": "ok", "key_arn": arn, "key_id": "alias/a"}),
+            json!({"id": "2", "result": "NotFoundException", "key_id": "alias/ab"}),
+            json!({"id": "3", "result": "ok", "lookup": true, "operation": "ListKeys"}),
+            json!({"id": "4", "result": "ok", "client": "console", "operation": "Encrypt"}),
         ];
-        let passed = Filter::unresolved(args).apply(records);
-        passed.iter().filter_map(|it| it["n"].as_u64()).collect()
+        let passed =
+            Filter::unresolved(args).apply(serde_json::from_value(records.into()).unwrap());
+        passed.iter().map(|it| it.id.parse().unwrap()).collect()
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::{HashSet, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
 
-use serde_json::Value;
+use meridian_proto::v1::LoggedRequest;
 
 const REMEMBERED: usize = 100_000;
 
@@ -12,16 +12,16 @@ pub struct Seen {
     hasher: RandomState,
     ids: HashSet<u64>,
     /// Hashed IDs with their times, oldest first.
-    order: VecDeque<(u64, u64)>,
+    order: VecDeque<(u64, i64)>,
     /// The latest time of a forgotten request. The cluster can retain a failure for much longer.
-    forgotten_until_ms: u64,
+    forgotten_until_ms: i64,
 }
 
 impl Seen {
     /// Returns whether the request is new. `is_replay` marks the first batch of a connection.
-    pub fn insert(&mut self, record: &Value, is_replay: bool) -> bool {
-        let time_ms = record["time_ms"].as_u64().unwrap_or_default();
-        let id = self.hasher.hash_one((record["id"].as_str(), time_ms));
+    pub fn insert(&mut self, record: &LoggedRequest, is_replay: bool) -> bool {
+        let time_ms = record.time_ms;
+        let id = self.hasher.hash_one((&record.id, time_ms));
         if is_replay && time_ms <= self.forgotten_until_ms || !self.ids.insert(id) {
             return false;
         }
@@ -38,13 +38,15 @@ impl Seen {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
     fn memory_is_bounded_and_a_replay_repeats_nothing() {
-        let record = |number: usize| json!({"id": number.to_string(), "time_ms": number});
+        let record = |number: usize| LoggedRequest {
+            id: number.to_string(),
+            time_ms: number as i64,
+            ..LoggedRequest::default()
+        };
         let mut seen = Seen::default();
         let last = REMEMBERED + 10;
         assert!((1..=last).all(|number| seen.insert(&record(number), false)));

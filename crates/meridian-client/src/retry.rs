@@ -1,4 +1,4 @@
-//! Retries with backoff, for every KMS request of the command line.
+//! Retries with backoff, for every KMS request of the key workflows.
 
 use std::time::Duration;
 
@@ -6,9 +6,8 @@ use meridian_crypto::{Entropy, OsEntropy};
 use meridian_kms::Request;
 use tokio::time::Instant;
 
-use crate::activity;
 use crate::call_failed::CallFailed;
-use crate::client::Region;
+use crate::region::Region;
 
 const FIRST_DELAY: Duration = Duration::from_millis(25);
 const MAX_DELAY: Duration = Duration::from_secs(1);
@@ -58,7 +57,7 @@ impl Attempts {
         if elapsed >= self.region.retry_timeout() {
             return Err(failed);
         }
-        activity::set(format!("retrying {failed}"));
+        self.region.report_progress(format!("retrying {failed}"));
         self.backoff.sleep().await;
         Ok(())
     }
@@ -126,7 +125,7 @@ mod tests {
     use tonic_types::{ErrorDetails, StatusExt};
 
     use super::*;
-    use crate::client::Cluster;
+    use crate::cluster::Cluster;
 
     /// The gRPC code, the AWS code, and whether the request certainly had no effect.
     type Error = (Code, &'static str, bool);

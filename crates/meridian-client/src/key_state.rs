@@ -9,7 +9,8 @@ use meridian_proto::v1::{DescribeKeyRequest, KeyMetadata, KeySetState};
 use tonic::Status;
 
 use crate::call_failed::CallFailed;
-use crate::client::Region;
+use crate::key_set::is_imported;
+use crate::region::Region;
 use crate::retry::{self, Attempts};
 
 /// A stream has no deadline, so this limits the wait for its first message.
@@ -43,6 +44,21 @@ pub async fn has_alias(region: &Region, key_id: &str, alias: &str) -> Result<boo
     Ok(find(region, alias)
         .await?
         .is_some_and(|it| it.key_id == key_id))
+}
+
+/// Whether every one of the regions has imported the material.
+pub async fn is_imported_in(
+    regions: &[Region],
+    key_id: &str,
+    id: &str,
+) -> Result<bool, CallFailed> {
+    for region in regions {
+        let state = find(region, key_id).await?;
+        if !state.is_some_and(|it| is_imported(&it, id)) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 pub fn is_pending_deletion(state: &KeySetState) -> bool {

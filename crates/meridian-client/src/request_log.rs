@@ -3,31 +3,21 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
-use http::{Method, StatusCode};
+use bytes::Bytes;
+use http::StatusCode;
 use http_body_util::{BodyExt as _, Limited};
-use meridian_harness::signing::Credentials;
-use serde::Deserialize;
-use serde_json::Value;
+use meridian_proto::control::{ControlOperation, LIST_REQUESTS, WATCH_REQUESTS};
+use meridian_proto::v1::RequestBatch;
 use tonic::body::Body;
 use tonic::transport::Endpoint;
-use tower::ServiceExt as _;
 
-use crate::args::DEFAULT_REGIONS;
-use crate::failure::advice;
+use crate::cluster::{CALL_TIMEOUT, Cluster};
+use crate::control::ControlRequest;
 
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pings notice a cluster that went away without closing the connection.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 /// Far more than the retained records of a large cluster.
 const BATCH_BYTES_MAX: usize = 256 << 20;
-
-/// Records stay JSON, so that `--output json` keeps members that a later release adds.
-#[derive(Deserialize)]
-pub struct Batch {
-    pub requests: Vec<Value>,
-    #[serde(default)]
-    pub dropped: u64,
-}
 
 /// Why no more records come.
 pub enum Lost {
@@ -49,66 +39,37 @@ impl Lost {
     }
 }
 
-pub struct Source {
-    url: String,
-    endpoint: Endpoint,
-    credentials: Option<Credentials>,
+/// The requests that the cluster has retained.
+pub async fn retained(cluster: &Cluster) -> Result<RequestBatch, Lost> {
+    parse(&read_all(open(cluster, LIST_REQUESTS).await?).await?)
 }
 
-impl Source {
-    pub fn new(url: &str) -> anyhow::Result<Source> {
-        let endpoint = Endpoint::from_shared(url.to_owned())?
-            .connect_timeout(PING_INTERVAL)
-            .timeout(RESPONSE_TIMEOUT)
-            .http2_keep_alive_interval(PING_INTERVAL)
-            .keep_alive_while_idle(true);
-        Ok(Source {
-            url: url.to_owned(),
-            endpoint,
-            credentials: Credentials::from_environment(),
-        })
-    }
+/// The retained requests, and then the new ones.
+pub async fn watch(cluster: &Cluster) -> Result<Stream, Lost> {
+    Ok(Stream {
+        body: open(cluster, WATCH_REQUESTS).await?,
+        events: Events::default(),
+    })
+}
 
-    pub async fn retained(&self) -> Result<Batch, Lost> {
-        parse(&read_all(self.get("/requests").await?).await?)
-    }
-
-    pub async fn open(&self) -> Result<Stream, Lost> {
-        Ok(Stream {
-            body: self.get("/requests/stream").await?,
-            events: Events::default(),
-        })
-    }
-
-    async fn get(&self, path: &str) -> Result<Body, Lost> {
-        let request = http::Request::get(path).body(Body::empty());
-        let mut request = request.map_err(|error| Lost::ForGood(error.into()))?;
-        if let Some(credentials) = &self.credentials {
-            let (headers, region) = (request.headers_mut(), DEFAULT_REGIONS[0]);
-            credentials.sign(headers, (Method::GET, path, &[]), &self.url, region);
-        }
-        let channel = self.endpoint.connect().await.map_err(Lost::connection)?;
-        let response = channel.oneshot(request).await.map_err(Lost::connection)?;
-        let (head, body) = response.into_parts();
-        match head.status {
-            status if status.is_success() => Ok(body),
-            status if status.is_server_error() => Err(Lost::connection(status)),
-            StatusCode::TOO_MANY_REQUESTS => Err(Lost::connection(head.status)),
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                let body: Value =
-                    serde_json::from_slice(&read_all(body).await?).unwrap_or_default();
-                let why =
-                    meridian_escape::terminal(body["error"].as_str().unwrap_or("access denied"));
-                Err(Lost::ForGood(advice(
-                    format!("cannot read the request log: {why}"),
-                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the access key of a user \
-                     with the permission meridian:ReadHistory",
-                )))
-            }
-            status => Err(Lost::ForGood(advice(
-                format!("{} has no request log (HTTP {status})", self.url),
-                "the cluster may run an earlier release",
-            ))),
+/// Sends the request on a new connection.
+async fn open(cluster: &Cluster, operation: ControlOperation) -> Result<Body, Lost> {
+    let address = Endpoint::clone(&cluster.address)
+        .timeout(CALL_TIMEOUT)
+        .http2_keep_alive_interval(PING_INTERVAL)
+        .keep_alive_while_idle(true);
+    let mut cluster = cluster.clone();
+    cluster.channel = address.connect().await.map_err(Lost::connection)?;
+    let request = ControlRequest::new(operation, &[]);
+    let response = cluster.send(request.method, &request.path, Bytes::new());
+    let (head, body) = response.await.map_err(Lost::connection)?.into_parts();
+    match head.status {
+        status if status.is_success() => Ok(body),
+        status if status.is_server_error() => Err(Lost::connection(status)),
+        StatusCode::TOO_MANY_REQUESTS => Err(Lost::connection(head.status)),
+        status => {
+            let error = request.error(&cluster, status, &read_all(body).await?);
+            Err(Lost::ForGood(error.context("cannot read the request log")))
         }
     }
 }
@@ -118,7 +79,7 @@ async fn read_all(body: Body) -> Result<Vec<u8>, Lost> {
     Ok(collected.map_err(Lost::connection)?.to_bytes().into())
 }
 
-fn parse(json: &[u8]) -> Result<Batch, Lost> {
+fn parse(json: &[u8]) -> Result<RequestBatch, Lost> {
     let batch = serde_json::from_slice(json).context("parsing the request log");
     batch.map_err(Lost::ForGood)
 }
@@ -130,7 +91,7 @@ pub struct Stream {
 
 impl Stream {
     /// The first batch has all retained records.
-    pub async fn next(&mut self) -> Result<Batch, Lost> {
+    pub async fn next(&mut self) -> Result<RequestBatch, Lost> {
         loop {
             if let Some(data) = self.events.pop() {
                 return parse(&data);

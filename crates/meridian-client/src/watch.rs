@@ -10,9 +10,9 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::call_failed::CallFailed;
-use crate::client::Cluster;
-use crate::client::Region;
+use crate::cluster::Cluster;
 use crate::key_set::KeySet;
+use crate::region::Region;
 use crate::retry::Backoff;
 use meridian_chaos::Fault;
 use meridian_proto::v1::{KeySetState, ListFaultsRequest};
@@ -182,7 +182,7 @@ async fn follow(region: Region, key_id: String, news: mpsc::Sender<(String, News
 mod tests {
     use super::*;
     use crate::key_set::CURRENT;
-    use crate::key_set::tests::state;
+    use crate::test_support::state;
     use futures::StreamExt;
     use futures::stream::{BoxStream, iter, pending};
     use meridian_proto::v1::WatchKeySetRequest;

@@ -8,11 +8,11 @@ use meridian_scenario::import;
 use prost_types::Timestamp;
 
 use crate::call_failed::CallFailed;
-use crate::client::Region;
 use crate::key_set::{IMPORTED, KeySet, pending};
 use crate::material::MaterialBytes;
+use crate::region::Region;
 use crate::watch::{Watch, WatchUpdate};
-use crate::{activity, key_state, retry};
+use crate::{key_state, retry};
 
 /// One material on its way to the regions of one key.
 pub struct Import<'a> {
@@ -228,7 +228,7 @@ impl Import<'_> {
                 return Ok(refusals);
             }
             let names: Vec<&str> = waiting.iter().map(|region| region.name()).collect();
-            activity::set(format!(
+            watch.cluster().report_progress(format!(
                 "waiting until {} can import the key material",
                 names.join(", ")
             ));

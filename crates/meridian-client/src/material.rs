@@ -10,7 +10,7 @@ use meridian_input::file::read_secret_bytes;
 use meridian_input::limits::KEY_FILE;
 use zeroize::Zeroizing;
 
-use crate::failure::advice;
+use crate::advice::advice;
 
 /// What AWS asks of the material of a symmetric key.
 const MATERIAL_LEN: usize = 32;
@@ -121,7 +121,7 @@ fn looks_like(bytes: &[u8]) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::Advice;
+    use crate::advice::Advice;
 
     fn refusal(content: &[u8]) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();

@@ -4,11 +4,12 @@ use futures::future::join_all;
 use meridian_kms::KeyId;
 use meridian_proto::v1::KeySetState;
 
+use crate::advice::advice;
 use crate::call_failed::CallFailed;
-use crate::client::{Cluster, Region};
-use crate::failure::advice;
+use crate::cluster::Cluster;
+use crate::key_state;
+use crate::region::Region;
 use crate::retry::{Attempts, OPTIONAL_REGION_TIMEOUT};
-use crate::{activity, key_state};
 
 /// A key and the regions that hold it.
 pub struct Located {
@@ -75,7 +76,7 @@ pub async fn locate(cluster: &Cluster, key: &str, from: Option<&str>) -> anyhow:
         let primary = cluster.region(&state.primary_region)?;
         state = ask_briefly(&primary, &state.key_id).await.unwrap_or(state);
     }
-    activity::set("reading the state of the key");
+    cluster.report_progress("reading the state of the key");
     let metadata = key_state::describe(&cluster.region(&state.region)?, &state.key_id).await?;
     Ok(Located {
         regions: regions_of(cluster, &state)?,

@@ -10,7 +10,7 @@ use axum::Router;
 use clap::Subcommand;
 use meridian_api::ConnectionLimiter;
 use meridian_kms::RegionName;
-use meridian_node::{RunningCluster, UpOptions};
+use meridian_node::{ClusterSettings, RunningCluster, UpOptions};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpListener;
 use tracing_subscriber::{filter::Targets, fmt, prelude::*};
@@ -83,7 +83,10 @@ impl Serve {
                 serve_cluster(UpOptions {
                     data_dir,
                     nodes_per_region,
-                    seed,
+                    settings: ClusterSettings {
+                        seed_file: seed,
+                        ..ClusterSettings::default()
+                    },
                     ..UpOptions::in_memory(regions)
                 })
                 .await

@@ -1,6 +1,6 @@
 //! The clusters that a run starts: the shared one, and those that single tests lease.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use meridian_emulators::reset::reset_others;
 use meridian_judge::call::BYSTANDER;
 use meridian_kms::RegionName;
 use meridian_node::{
-    CallInterceptor, Interception, OtherServices, RunningCluster, Snapshot, UpOptions, Verdict,
+    CallInterceptor, ClusterSettings, Interception, RunningCluster, Snapshot, UpOptions, Verdict,
 };
 use meridian_scenario::Scenario;
 use serde::Deserialize;
@@ -20,7 +20,6 @@ use crate::app::aws_proxy::AwsProxy;
 use crate::app::{AppEnv, AppOptions};
 use crate::connection::Connection;
 use crate::event::OnEvent;
-use crate::plan::ClusterOptions;
 use crate::shared_faults::SharedFaults;
 use crate::timeline::call_triggers::CallTriggers;
 use crate::tracer::Tracer;
@@ -50,9 +49,9 @@ pub(crate) struct Member {
     _proxy: Option<AwsProxy>,
 }
 
-/// What all clusters of a run have in common.
-pub(crate) struct ClusterSettings {
-    pub options: ClusterOptions,
+/// Starts the clusters of a run.
+pub(crate) struct Launcher {
+    pub settings: ClusterSettings,
     pub scenario: Scenario,
     pub app: AppOptions,
     /// For histories and AWS configuration files.
@@ -64,7 +63,7 @@ pub(crate) struct ClusterSettings {
 }
 
 pub(crate) struct Clusters {
-    settings: ClusterSettings,
+    launcher: Launcher,
     pool: Mutex<Pool>,
 }
 
@@ -79,14 +78,12 @@ struct Pool {
 
 impl Clusters {
     /// Starts the shared cluster.
-    pub async fn start(settings: ClusterSettings) -> anyhow::Result<(Clusters, Arc<Member>)> {
-        let snapshot = settings.options.from.as_deref().map(Snapshot::read);
-        let with_keys = |it: Snapshot| it.with_key_files(&settings.options.secrets_dir);
+    pub async fn start(launcher: Launcher) -> anyhow::Result<(Clusters, Arc<Member>)> {
         let pool = Mutex::new(Pool {
-            snapshot: snapshot.transpose()?.map(with_keys).map(Arc::new),
+            snapshot: launcher.settings.from.clone(),
             ..Pool::default()
         });
-        let clusters = Clusters { settings, pool };
+        let clusters = Clusters { launcher, pool };
         let shared = clusters.lease(LeaseRequest::default()).await?;
         Ok((clusters, shared))
     }
@@ -101,6 +98,14 @@ impl Clusters {
         Ok(())
     }
 
+    /// Pauses or resumes the request quotas of the shared cluster.
+    pub async fn set_quotas_paused(&self, is_paused: bool) {
+        let shared = self.pool.lock().await.members[0].clone();
+        if let Some(cluster) = &*shared.running.read().await {
+            cluster.set_quotas_paused(is_paused);
+        }
+    }
+
     /// A clean cluster: an idle one that fits, or else a new one.
     pub async fn lease(&self, request: LeaseRequest) -> anyhow::Result<Arc<Member>> {
         let mut pool = self.pool.lock().await;
@@ -110,7 +115,7 @@ impl Clusters {
             return Ok(pool.members[number].clone());
         }
         let (number, snapshot) = (pool.members.len(), pool.snapshot.clone());
-        let member = Arc::new(self.settings.start(number, request, snapshot).await?);
+        let member = Arc::new(self.launcher.start(number, request, snapshot).await?);
         pool.members.push(member.clone());
         Ok(member)
     }
@@ -130,8 +135,8 @@ impl Clusters {
         let running = member.running.read().await;
         running.as_ref().context(STOPPED)?.reset().await?;
         // Leased clusters run side by side, and share the emulator of the other services.
-        if let (0, Some(url)) = (number, &self.settings.options.others)
-            && let Err(why) = reset_others(&OtherServices::at(url.clone())).await
+        if let (0, Some(others)) = (number, &self.launcher.settings.others)
+            && let Err(why) = reset_others(others).await
         {
             tracing::warn!(why, "the other services were not reset");
         }
@@ -167,7 +172,7 @@ impl Member {
     }
 }
 
-impl ClusterSettings {
+impl Launcher {
     async fn start(
         &self,
         number: usize,
@@ -176,13 +181,17 @@ impl ClusterSettings {
     ) -> anyhow::Result<Member> {
         // A start that failed has left its files, so the number is not unique.
         let directory = tempfile::tempdir_in(&self.directory)?.keep();
-        let own_history = self.options.history.clone().filter(|_| number == 0);
-        let history = own_history.unwrap_or_else(|| directory.join("history.jsonl"));
-        let mut options = self.up_options(&request, &history)?;
-        if number == 0 {
-            options.listen = self.options.listen.unwrap_or(options.listen);
+        let mut settings = self.settings.clone();
+        if number > 0 {
+            (settings.listen, settings.record) = (None, None);
         }
-        options.from = snapshot.filter(|_| request.seed_file.is_none());
+        let history = settings
+            .record
+            .get_or_insert(directory.join("history.jsonl"))
+            .clone();
+        settings.from = snapshot.filter(|_| request.seed_file.is_none());
+        settings.seed_file = request.seed_file.clone().or(settings.seed_file);
+        let options = self.up_options(&request, settings)?;
         let seed = options.read_seed()?;
         let cluster = RunningCluster::start(options).await?;
         cluster.wait_until_healthy(START_TIMEOUT).await?;
@@ -258,7 +267,11 @@ impl ClusterSettings {
         }));
     }
 
-    fn up_options(&self, request: &LeaseRequest, history: &Path) -> anyhow::Result<UpOptions> {
+    fn up_options(
+        &self,
+        request: &LeaseRequest,
+        settings: ClusterSettings,
+    ) -> anyhow::Result<UpOptions> {
         let topology = &self.scenario.topology;
         // The faults of the run need the regions of the scenario.
         let names = request.regions.iter().flatten().chain(&topology.regions);
@@ -270,17 +283,10 @@ impl ClusterSettings {
                 regions.push(region);
             }
         }
-        let seed_file = request.seed_file.as_ref();
         Ok(UpOptions {
             founds_regions: true,
             nodes_per_region: topology.nodes_per_region,
-            public: self.options.public,
-            record: Some(history.to_owned()),
-            seed: seed_file.or(self.options.seed_file.as_ref()).cloned(),
-            others: self.options.others.clone().map(OtherServices::at),
-            default_account: self.options.default_account,
-            spare_wrapping_keys: self.options.spare_wrapping_keys.clone(),
-            console: self.options.console,
+            settings,
             ..UpOptions::in_memory(regions)
         })
     }

@@ -65,7 +65,7 @@ async fn lease(State(clusters): State<Arc<Clusters>>, body: String) -> Response 
             "id": member.number.to_string(),
             "endpoint": member.endpoint,
             "regions": member.regions,
-            "environment": member.env,
+            "environment": member.env.document(),
         }))
     })
     .await

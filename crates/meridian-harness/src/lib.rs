@@ -36,7 +36,7 @@ pub use event::{Event, OnEvent};
 pub use fault_results::FaultResult;
 pub use fault_step::FaultStep;
 pub use interrupt::Interrupt;
-pub use plan::{ClusterOptions, Plan, Target};
+pub use plan::{Plan, Target};
 pub use result::{RunResult, Status, step_cases};
 pub use runner::run;
 pub use test_runner::Plugins;

@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
 use meridian_chaos::{Fault, Nodes};
 use meridian_kms::RegionName;
-use meridian_node::is_aws_region;
+use meridian_node::{ClusterSettings, is_aws_region};
 use meridian_scenario::scenario::{ExpectedVerdict, Lags, Topology, VERSION};
 use meridian_scenario::{Action, Scenario, Span, Step, Trigger};
 
@@ -38,33 +36,11 @@ pub struct Plan {
 /// The cluster of a run.
 #[derive(Clone)]
 pub enum Target {
-    /// The runner starts a cluster in memory, records its history and judges it.
-    New(Box<ClusterOptions>),
+    /// The runner starts a cluster in memory, records its history and judges it. The clusters that
+    /// tests lease have the same settings, but their own address and history.
+    New(Box<ClusterSettings>),
     /// A cluster that is already running. Only the steps are checked.
     Running(Box<Connection>),
-}
-
-/// What the scenario does not say about a new cluster.
-#[derive(Clone, Default)]
-pub struct ClusterOptions {
-    pub seed_file: Option<PathBuf>,
-    /// A snapshot to start from.
-    pub from: Option<PathBuf>,
-    /// The key files for a snapshot that has no secrets.
-    pub secrets_dir: PathBuf,
-    /// The address of the cluster; any free port by default.
-    pub listen: Option<SocketAddr>,
-    /// Allows unauthenticated access on an address that is not loopback.
-    pub public: bool,
-    /// Where calls for other AWS services are forwarded.
-    pub others: Option<http::Uri>,
-    /// The account of callers whose credentials name none.
-    pub default_account: meridian_kms::AccountId,
-    /// Where to keep the history; a temporary file by default.
-    pub history: Option<PathBuf>,
-    /// Shared by all runs of a plan and of its clones.
-    pub spare_wrapping_keys: meridian_node::SpareWrappingKeys,
-    pub console: Option<&'static dyn meridian_node::WebConsole>,
 }
 
 impl Plan {
@@ -133,7 +109,7 @@ impl Plan {
         }
     }
 
-    pub fn add_region(&mut self, region: &str) {
+    fn add_region(&mut self, region: &str) {
         let regions = &mut self.scenario.topology.regions;
         if !regions.iter().any(|it| it == region) {
             regions.push(region.to_owned());

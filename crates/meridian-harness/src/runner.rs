@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::future::BoxFuture;
+use meridian_node::ClusterSettings;
 use meridian_scenario::action::Heal;
 use meridian_scenario::outcome::{Driver, Fired};
 use meridian_scenario::{ScenarioResult, StepRecord};
@@ -14,7 +15,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::app::isolate::inject_plugin;
 use crate::app::{AppEnv, env_var, original_limits};
-use crate::clusters::{ClusterSettings, Clusters, Member};
+use crate::clusters::{Clusters, Launcher, Member};
 use crate::connection::Connection;
 use crate::control::Control;
 use crate::error::Interrupted;
@@ -23,7 +24,7 @@ use crate::fault_results::FaultEvidence;
 use crate::histories::{Analysis, Histories};
 use crate::lease_server::LeaseServer;
 use crate::limits;
-use crate::plan::{ClusterOptions, Plan, Target};
+use crate::plan::{Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::shared_faults::SharedFaults;
 use crate::test_runner::{Plugins, RunnerFiles};
@@ -54,7 +55,7 @@ pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Re
             faults: Arc::default(),
         };
         match &plan.target {
-            Target::New(options) => runner.on_new_cluster(options, held).await,
+            Target::New(settings) => runner.on_new_cluster(settings, held).await,
             Target::Running(cluster) => runner.on_running_cluster(cluster, held).await,
         }
     })
@@ -98,7 +99,7 @@ impl Runner<'_> {
 
     async fn on_new_cluster(
         &self,
-        options: &ClusterOptions,
+        settings: &ClusterSettings,
         held: HeldCalls,
     ) -> anyhow::Result<RunResult> {
         self.set_activity("starting the cluster");
@@ -106,8 +107,8 @@ impl Runner<'_> {
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
         let tracer = self.tracer(directory.path()).await?;
-        let start = Clusters::start(ClusterSettings {
-            options: options.clone(),
+        let start = Clusters::start(Launcher {
+            settings: settings.clone(),
             scenario: self.plan.scenario.clone(),
             app: self.plan.app.clone(),
             directory: directory.path().to_owned(),

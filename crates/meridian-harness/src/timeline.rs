@@ -150,7 +150,13 @@ impl<'a> Timeline<'a> {
         loop {
             self.watch_new_keys();
             changes.mark_unchanged();
+            let was_in_setup = self.schedule.zero_ms().is_none();
             let due = self.schedule.due(self.now_ms(), &self.context.state.view());
+            if let Some(clusters) = self.clusters.filter(|_| was_in_setup) {
+                // Creating the initial keys does not count against the quotas.
+                let is_in_setup = self.schedule.zero_ms().is_none();
+                clusters.set_quotas_paused(is_in_setup).await;
+            }
             let began = !due.is_empty();
             self.begin(due).await?;
             self.publish_progress();

@@ -41,6 +41,7 @@ pub use http::console::WebConsole;
 pub use http::replays::Replays;
 pub use meridian_api::OtherServices;
 pub use process::resource_limits::keep_hard_core_limit;
+pub use process::settings::ClusterSettings;
 pub use process::shared::OpenToAnybody;
 pub use process::supervisor::RunningNodes;
 pub use recorder::merge::merge_parts;

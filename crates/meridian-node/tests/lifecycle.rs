@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use meridian_kms::{AccountId, RegionName, Request};
-use meridian_node::{RunningCluster, UpOptions};
+use meridian_node::{ClusterSettings, RunningCluster, UpOptions};
 use meridian_proto::v1::fault::{At, Effect};
 use meridian_proto::v1::{CreateKeyRequest, Fault};
 
@@ -35,7 +35,10 @@ async fn clusters_in_one_process_are_reset_independently() {
     let first = start(UpOptions::in_memory(vec![us()])).await;
     create_key(&first).await;
     let second = start(UpOptions {
-        from: Some(Arc::new(first.snapshot().await.unwrap())),
+        settings: ClusterSettings {
+            from: Some(Arc::new(first.snapshot().await.unwrap())),
+            ..ClusterSettings::default()
+        },
         ..UpOptions::in_memory(Vec::new())
     })
     .await;

@@ -1,5 +1,9 @@
 //! The flags that several commands share.
 
+pub mod app;
+pub mod cluster;
+pub mod given;
+
 use std::net::SocketAddr;
 
 use clap::{Args, ValueEnum};

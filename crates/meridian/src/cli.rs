@@ -54,7 +54,8 @@ pub enum Command {
     /// Print the environment variables for a cluster, as JSON
     ///
     /// Prints the variables to `set` and to `unset`, so that a program uses the cluster and cannot
-    /// use your AWS credentials. The client packages call this command.
+    /// use your AWS credentials. `real_aws` has the variables that keep your credentials and redirect
+    /// only KMS. The client packages call this command.
     Env(env::EnvArgs),
     /// Run one node of a multi-process cluster
     Node(node::NodeArgs),

@@ -24,6 +24,10 @@ impl CommandLine {
         }
     }
 
+    pub fn option_with_equals(&mut self, flag: &str, value: &OsStr) {
+        self.0 += &format!(" {flag}={}", shell(value));
+    }
+
     pub fn switch(&mut self, flag: &str, is_on: bool) {
         if is_on {
             self.0 += &format!(" {flag}");

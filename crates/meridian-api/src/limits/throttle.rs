@@ -5,6 +5,7 @@
 //! times more.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -19,6 +20,7 @@ const BUCKETS_MAX: usize = 10_000;
 pub struct Throttle {
     factor: f64,
     started: Instant,
+    is_paused: AtomicBool,
     buckets: Mutex<Buckets>,
 }
 
@@ -43,6 +45,7 @@ impl Throttle {
         Throttle {
             factor,
             started: Instant::now(),
+            is_paused: AtomicBool::new(false),
             buckets: Mutex::new(Buckets {
                 all: BTreeMap::new(),
                 swept_above: BUCKETS_MAX,
@@ -56,6 +59,11 @@ impl Throttle {
         buckets.all.clear();
     }
 
+    /// While it is paused, requests are neither counted nor throttled.
+    pub fn set_paused(&self, is_paused: bool) {
+        self.is_paused.store(is_paused, Ordering::Relaxed);
+    }
+
     /// Counts a request.
     ///
     /// # Errors
@@ -66,6 +74,9 @@ impl Throttle {
         account: AccountId,
         request: &Request,
     ) -> Result<(), KmsError> {
+        if self.is_paused.load(Ordering::Relaxed) {
+            return Ok(());
+        }
         self.admit_at(self.started.elapsed(), region, account, request)
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context;
 use meridian_node::is_aws_region;
 use meridian_scenario::seed::Seed;
-use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::app::aws_config::AwsConfig;
 use crate::app::env_var::env_var;
@@ -36,7 +36,7 @@ const CREDENTIAL_VARIABLES: [&str; 20] = [
 ];
 
 /// Changes to the environment of a process.
-#[derive(Clone, Default, Serialize)]
+#[derive(Clone, Default)]
 pub struct AppEnv {
     pub set: BTreeMap<String, String>,
     pub unset: BTreeSet<&'static str>,
@@ -110,6 +110,15 @@ impl AppEnv {
             env.insert_test_credentials();
         }
         env
+    }
+
+    /// What the client packages get from `meridian env` and with a lease. `real_aws` is the part that
+    /// sends KMS requests to the cluster, without what replaces the user's account.
+    pub fn document(&self) -> Value {
+        let for_kms = AppEnv::for_kms("").set;
+        let mut kept = self.set.clone();
+        kept.retain(|name, _| for_kms.contains_key(name) || name.starts_with("MERIDIAN_"));
+        json!({"set": self.set, "unset": self.unset, "real_aws": {"set": kept, "unset": []}})
     }
 
     /// Keeps the user's default region, if the cluster can have it. Otherwise it is the first of

@@ -54,24 +54,10 @@ impl Access {
         matches!(self.authentication, Authentication::Enforced { .. })
     }
 
-    /// From a seed file, which is given back for the rest of it, and a factor of
-    /// AWS's request quotas.
+    /// From a seed, and a factor of AWS's request quotas.
     ///
     /// # Errors
-    /// The file cannot be read or is wrong, or the factor is not more than 0.
-    pub fn read(
-        seed_file: Option<&Path>,
-        placement: &Placement<'_>,
-        throttle: Option<f64>,
-    ) -> anyhow::Result<(Access, Option<Seed>)> {
-        let seed = seed_file.map(|it| read_seed(it, placement)).transpose()?;
-        Ok((Access::of(seed.as_ref(), throttle)?, seed))
-    }
-
-    /// The same from a seed that was read before.
-    ///
-    /// # Errors
-    /// As [`Access::read`].
+    /// The seed's principals are invalid, or the factor is not more than 0.
     pub fn of(seed: Option<&Seed>, throttle: Option<f64>) -> anyhow::Result<Access> {
         if let Some(factor) = throttle {
             ensure!(

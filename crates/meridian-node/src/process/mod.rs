@@ -11,6 +11,7 @@ pub mod peer_server;
 pub mod resource_limits;
 mod restore;
 pub mod routes;
+pub mod settings;
 pub mod shared;
 pub mod state_machine;
 pub mod supervisor;

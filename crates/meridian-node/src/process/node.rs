@@ -106,9 +106,9 @@ impl RunningNode {
         if let Some(data_dir) = &config.data_dir {
             claim(data_dir, &config.region, &vault)?;
         }
-        let attestation_root = config.attestation_root_file.as_deref();
+        let attestation_root = process.settings.attestation_root_file.as_deref();
         let attestation_root = attestation_root.map(read_attestation_root).transpose()?;
-        let xks_proxies = XksProxies::new(config.xks.clone())?;
+        let xks_proxies = XksProxies::new(process.settings.xks.clone())?;
         let generation = process.generation.get();
         let node = start_raft(process, &generation, config, memory, replaces).await?;
         let (usage_flush, flush_requests) = UsageFlush::new();

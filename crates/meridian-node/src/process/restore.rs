@@ -10,7 +10,7 @@ use meridian_kms::{AccountId, Region};
 use meridian_raft::{GroupConfig, GroupId};
 use sha2::{Digest as _, Sha256};
 
-use crate::config::access::Access;
+use crate::config::access::{Access, read_seed};
 use crate::config::node_config::NodeConfig;
 use crate::disk::durable;
 use crate::disk::lock::DataLock;
@@ -64,7 +64,11 @@ impl Snapshot {
             account: AccountId::default(),
             region: &config.region,
         };
-        let (access, _) = Access::read(config.seed_file.as_deref(), &placement, None)?;
+        let seed = config
+            .seed_file
+            .as_deref()
+            .map(|it| read_seed(it, &placement));
+        let access = Access::of(seed.transpose()?.as_ref(), None)?;
         self.check_enforcement(access.is_enforced(), "set seed_file to the same file")
     }
 }

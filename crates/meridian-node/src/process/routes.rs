@@ -36,7 +36,7 @@ impl Process {
             directory: self.directory.clone(),
             regions: self.regions.clone(),
             seeding: self.seeding.clone(),
-            init_scripts: self.init_scripts.clone(),
+            init_scripts: self.settings.init_scripts.clone(),
             audit: self.audit.clone(),
             node,
         };
@@ -46,7 +46,7 @@ impl Process {
             directory: self.directory.clone(),
             checks: checks.clone(),
             lifecycle: self.lifecycle.clone(),
-            others: self.others.clone(),
+            others: self.settings.others.clone(),
             request_log: self.request_log.clone(),
             is_enforced: self.access.is_enforced(),
         });
@@ -56,8 +56,8 @@ impl Process {
                 control: service.clone(),
                 metrics: self.metrics.clone(),
             }),
-            others: self.others.clone(),
-            init_scripts: self.init_scripts.clone(),
+            others: self.settings.others.clone(),
+            init_scripts: self.settings.init_scripts.clone(),
             chaos_rules: self.chaos_rules.clone(),
         };
         let events = EventStream {
@@ -79,7 +79,12 @@ impl Process {
             .merge(grpc::public_router(service.clone()))
             .merge(health::router(checks.clone(), region))
             .merge(emulators.for_monitoring())
-            .merge(self.console.map(console::routes).unwrap_or_default());
+            .merge(
+                self.settings
+                    .console
+                    .map(console::routes)
+                    .unwrap_or_default(),
+            );
         let add_fault = {
             let chaos = chaos.clone();
             axum::routing::post(move |request| chaos.serve_add_fault(request))
@@ -96,7 +101,7 @@ impl Process {
                 "/meridian.v1.AuditLog/{*method}",
                 AuditLogServer::new(audit),
             );
-        let routes = match &self.replays {
+        let routes = match &self.settings.replays {
             Some(library) => {
                 pages_for_all = pages_for_all.merge(replays::for_all(library.clone()));
                 routes.merge(replays::for_administration(library.clone()))
@@ -124,13 +129,13 @@ impl Process {
             auditor: self.audit.clone().map(|it| it as _),
             is_recorded: self.recorder().is_some(),
             options: ApiOptions {
-                default_account: self.default_account,
+                default_account: self.settings.default_account,
                 accepts_unsigned: true,
                 without_secrets: custom_key::without_material,
             },
         }
         .port(administration, pages_for_all)
-        .with_others(self.others.clone())
+        .with_others(self.settings.others.clone())
     }
 
     /// Faults and time for the whole cluster.
@@ -145,7 +150,8 @@ impl Process {
     }
 
     pub fn clients(&self, listener: TcpListener) -> Connections {
-        let (connection_limiter, tls) = (self.connection_limiter.clone(), self.tls.clone());
+        let (connection_limiter, tls) =
+            (self.connection_limiter.clone(), self.settings.tls.clone());
         meridian_api::accept_clients(listener, connection_limiter, tls)
     }
 }

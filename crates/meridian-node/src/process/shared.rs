@@ -4,29 +4,25 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use meridian_api::{ConnectionLimiter, OtherServices};
-use meridian_emulators::local_kms::Placement;
-use meridian_emulators::localstack::{ChaosRules, InitScripts};
-use meridian_kms::AccountId;
+use meridian_api::ConnectionLimiter;
+use meridian_emulators::localstack::ChaosRules;
 use meridian_raft::StateStore;
 use meridian_scenario::seed::Seed;
-use meridian_tls::ServerTls;
 
 use crate::admin::cluster_control::LifecycleSlot;
 use crate::admin::iam_state::IamState;
-use crate::audit::audit_log::{AuditFiles, AuditLog};
+use crate::audit::audit_log::AuditLog;
 use crate::config::access::Access;
 use crate::config::node_config::NodeConfig;
 use crate::events::recent_events::RecentEvents;
 use crate::faults::active_faults::ActiveFaults;
 use crate::faults::quiescence::RegionQuiescence;
-use crate::http::console::WebConsole;
-use crate::http::replays::Replays;
 use crate::monitoring::certificate_metrics::CertificateMetrics;
 use crate::monitoring::metrics::Metrics;
 use crate::peers::directory::Directory;
 use crate::peers::network::Network;
 use crate::process::resource_limits;
+use crate::process::settings::ClusterSettings;
 use crate::recorder::Recorder;
 use crate::requests::log::RequestLog;
 use crate::routing::all_regions::AllRegions;
@@ -79,17 +75,7 @@ pub struct Process {
     pub seeding: Arc<Seeding>,
     /// Where the states of nodes are kept that have directories.
     pub state_store: Option<StateStore>,
-    /// For clients that want to be encrypted.
-    pub tls: Option<ServerTls>,
-    /// Get what is not for KMS.
-    pub others: Option<OtherServices>,
-    /// The account of callers whose credentials name none.
-    pub default_account: AccountId,
-    /// The scripts that the program runs once the cluster is ready.
-    pub init_scripts: Arc<InitScripts>,
-    /// Real troubles to play.
-    pub replays: Option<Arc<dyn Replays>>,
-    pub console: Option<&'static dyn WebConsole>,
+    pub settings: Arc<ClusterSettings>,
 }
 
 /// Nobody has said that other machines may call, and nobody would ask them who they are.
@@ -99,8 +85,8 @@ pub struct Process {
 )]
 pub struct OpenToAnybody(pub String);
 
-/// What the configurations of its nodes do not say about a process.
-pub struct ProcessSettings {
+/// What the caller has prepared for a process.
+pub struct ProcessParts {
     /// Every region of the cluster, in the order in which they are listed.
     pub regions: Vec<RegionAddresses>,
     /// How their nodes reach each other.
@@ -113,19 +99,6 @@ pub struct ProcessSettings {
     pub states_dir: Option<PathBuf>,
     /// Set if wrapping keys may be used again after a reset.
     pub spare_wrapping_keys: Option<SpareWrappingKeys>,
-    /// Where to write the history of a cluster that is all in this process.
-    pub record: Option<PathBuf>,
-    /// For clients that want to be encrypted.
-    pub tls: Option<ServerTls>,
-    /// Get what is not for KMS.
-    pub others: Option<OtherServices>,
-    /// The account of callers whose credentials name none.
-    pub default_account: AccountId,
-    /// The scripts that the program runs once the cluster is ready.
-    pub init_scripts: Arc<InitScripts>,
-    /// Real troubles to play.
-    pub replays: Option<Arc<dyn Replays>>,
-    pub console: Option<&'static dyn WebConsole>,
 }
 
 impl Process {
@@ -133,20 +106,19 @@ impl Process {
     ///
     /// # Errors
     /// A file cannot be read or written.
-    pub fn new(nodes: &[NodeConfig], mut settings: ProcessSettings) -> anyhow::Result<Process> {
+    pub fn new(
+        nodes: &[NodeConfig],
+        settings: ClusterSettings,
+        mut parts: ProcessParts,
+    ) -> anyhow::Result<Process> {
         let node = nodes.first().context("a process needs at least one node")?;
-        let placement = Placement {
-            account: settings.default_account,
-            region: settings
-                .regions
-                .first()
-                .map_or(&node.region, |it| &it.region),
+        let first_region = parts.regions.first().map_or(&node.region, |it| &it.region);
+        let seed = match parts.seed.take() {
+            None => settings.read_seed(first_region)?,
+            seed => seed,
         };
-        let (access, seed) = match settings.seed.take() {
-            Some(seed) => (Access::of(Some(&seed), node.throttle)?, Some(seed)),
-            None => Access::read(node.seed_file.as_deref(), &placement, node.throttle)?,
-        };
-        if !node.public && !access.is_enforced() {
+        let access = Access::of(seed.as_ref(), settings.throttle)?;
+        if !settings.public && !access.is_enforced() {
             let open = nodes.iter().find_map(NodeConfig::reachable_port);
             if let Some(address) = open {
                 return Err(OpenToAnybody(address.to_owned()).into());
@@ -155,13 +127,13 @@ impl Process {
         for directory in nodes.iter().filter_map(|node| node.data_dir.as_deref()) {
             create_private_dir(directory)?;
         }
-        let recorder = recorder(node, &settings)?;
-        let directory = Arc::new(Directory::new(settings.regions, settings.network));
+        let recorder = recorder(node, &settings, &parts)?;
+        let directory = Arc::new(Directory::new(parts.regions, parts.network));
         let generation = CurrentGeneration::new(&directory, recorder);
         let faults = ActiveFaults::default();
         let connection_limiter = resource_limits::connection_limiter();
         resource_limits::no_core_dumps();
-        let wrapping_keys = Arc::new(WrappingKeys::new(settings.spare_wrapping_keys));
+        let wrapping_keys = Arc::new(WrappingKeys::new(parts.spare_wrapping_keys));
         let metrics = Metrics::new(faults.clone(), connection_limiter.clone(), &wrapping_keys);
         metrics.watch_certificates(CertificateMetrics {
             network: directory.network(),
@@ -171,11 +143,11 @@ impl Process {
             iam: Arc::new(IamState {
                 generation: generation.clone(),
                 principals: access.principals.clone(),
-                vault: settings.secrets.vault(&node.region),
+                vault: parts.secrets.vault(&node.region),
             }),
             regions: Arc::new(AllRegions::new(directory.clone(), nodes, &generation)),
             directory,
-            secrets: Arc::new(settings.secrets),
+            secrets: Arc::new(parts.secrets),
             metrics,
             wrapping_keys,
             blocking_pool: BlockingPool::new(),
@@ -188,22 +160,14 @@ impl Process {
             generation,
             lifecycle: Arc::default(),
             access,
-            audit: AuditLog::open(&AuditFiles {
-                records: node.audit_file.clone(),
-                events: node.events_file.clone(),
-            })?,
+            audit: AuditLog::open(&settings.audit)?,
             seeding: Seeding::new(seed, nodes.iter().map(|node| node.region.clone())),
-            state_store: settings
+            state_store: parts
                 .states_dir
                 .as_deref()
                 .map(StateStore::open)
                 .transpose()?,
-            tls: settings.tls,
-            others: settings.others,
-            default_account: settings.default_account,
-            init_scripts: settings.init_scripts,
-            replays: settings.replays,
-            console: settings.console,
+            settings: Arc::new(settings),
         })
     }
 
@@ -220,14 +184,18 @@ impl Process {
 }
 
 /// The history of a whole cluster, or one node's part of it, if it is to be written.
-fn recorder(node: &NodeConfig, settings: &ProcessSettings) -> anyhow::Result<Option<Recorder>> {
-    let regions = settings.regions.iter().map(|places| places.region.clone());
+fn recorder(
+    node: &NodeConfig,
+    settings: &ClusterSettings,
+    parts: &ProcessParts,
+) -> anyhow::Result<Option<Recorder>> {
+    let regions = parts.regions.iter().map(|places| places.region.clone());
     let regions = &regions.collect::<Vec<_>>();
     let (path, recorder) = match (&settings.record, &node.record_dir) {
         (Some(file), _) => (file, Recorder::create(file, regions)),
         (None, Some(directory)) => {
             let place = (&node.region, node.node_id);
-            let secret = settings.secrets.cluster();
+            let secret = parts.secrets.cluster();
             let part = Recorder::create_part(directory, regions, place, &secret);
             (directory, part)
         }

@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::config::node_config::{NodeConfig, TlsFiles};
+use crate::config::node_config::NodeConfig;
 use crate::disk::lock::DataLock;
 use crate::http::console::WebConsole;
 use crate::monitoring::event_observer::{EventObserver, observe};
@@ -24,7 +24,8 @@ use crate::process::client_ports::{ClientPorts, Clients};
 use crate::process::iam_region;
 use crate::process::membership::load_members;
 use crate::process::node::{Listeners, RunningNode};
-use crate::process::shared::{Process, ProcessSettings};
+use crate::process::settings::ClusterSettings;
+use crate::process::shared::{Process, ProcessParts};
 use crate::recorder::fault_events::follow_faults;
 use crate::secrets::cluster_secrets::ClusterSecrets;
 use crate::secrets::key_files::{derive_node_tls, read_node_tls};
@@ -131,22 +132,19 @@ impl RunningNodes {
             }
             let check_values = secrets.vault(&config.region).check_values();
             let secret_check = SecretCheck::new(config.name(), check_values);
-            let settings = ProcessSettings {
+            let settings = ClusterSettings {
+                console: Some(console),
+                ..ClusterSettings::of_node(&config)?
+            };
+            let parts = ProcessParts {
                 regions: config.addresses(),
                 network: Arc::new(Network::Tcp(tls, secret_check)),
                 secrets,
                 seed: None,
                 states_dir: config.data_dir.as_ref().map(|it| it.join(STATES)),
                 spare_wrapping_keys: None,
-                record: None,
-                tls: config.tls.as_ref().map(TlsFiles::read).transpose()?,
-                others: None,
-                default_account: Default::default(),
-                init_scripts: Arc::default(),
-                replays: None,
-                console: Some(console),
             };
-            let process = Process::new(std::slice::from_ref(&config), settings)?;
+            let process = Process::new(std::slice::from_ref(&config), settings, parts)?;
             load_members(&process.directory, &config).await;
             iam_region::load(&process.directory, config.data_dir.as_deref()).await;
             let listeners = Listeners::beside(Clients::Bound(clients), &process, &config).await?;

@@ -19,7 +19,7 @@ use crate::admin::verdict::{Verdict, judge};
 use crate::disk::ownership::{claim_nodes, regions_in};
 use crate::peers::listener::bind;
 use crate::peers::network::Network;
-use crate::process::shared::{Process, ProcessSettings};
+use crate::process::shared::{Process, ProcessParts};
 use crate::process::supervisor::{NewNode, RunningNodes, STATES, lock_data, upgrade};
 use crate::routing::new_region::StartRegion;
 use crate::secrets::cluster_secrets::ClusterSecrets;
@@ -65,25 +65,25 @@ impl RunningCluster {
             let there = there.with_context(|| format!("reading {}", data_dir.display()))?;
             has_data = pending.is_some() || !there.is_empty();
         }
-        if let Some(snapshot) = &options.from {
-            options.check_snapshot(snapshot, has_data)?;
-        }
-        let restored = options.from.clone().or(pending);
+        let restored = options.settings.from.clone().or(pending);
         if let Some(snapshot) = &restored {
             options.add_regions_of(snapshot);
+        }
+        if let Some(snapshot) = &options.settings.from {
+            options.check_snapshot(snapshot, has_data)?;
         }
         let seed = options.read_seed()?;
         options.check(seed.as_ref())?;
         let data_dir = options.data_dir.as_deref();
-        let secrets = match &options.from {
+        let secrets = match &options.settings.from {
             Some(snapshot) => snapshot.open_secrets(data_dir, &options.regions)?,
             None => ClusterSecrets::open(data_dir, &options.regions)?,
         };
-        let front = bind(&options.listen.to_string()).await?;
+        let front = bind(&options.settings.address().to_string()).await?;
         let (mut regions, mut listeners) = (Vec::new(), Vec::new());
         for (at, name) in (0..).zip(&options.regions) {
             let nodes = options.nodes_per_region;
-            let (place, bound) = bind_region(&options.listen, at, name, nodes).await?;
+            let (place, bound) = bind_region(&options.settings.address(), at, name, nodes).await?;
             regions.push(place);
             listeners.push(bound);
         }
@@ -94,7 +94,7 @@ impl RunningCluster {
             bound.extend(listeners.nodes);
             ports.push((region.name.to_string(), listeners.region));
         }
-        let settings = ProcessSettings {
+        let parts = ProcessParts {
             regions: regions.iter().map(RegionPlace::addresses).collect(),
             network: Network::in_memory(),
             secrets,
@@ -102,22 +102,19 @@ impl RunningCluster {
             states_dir: options.data_dir.as_ref().map(|it| it.join(STATES)),
             spare_wrapping_keys: data_dir
                 .is_none()
-                .then(|| options.spare_wrapping_keys.clone()),
-            record: options.record.clone(),
-            tls: options.tls.clone(),
-            others: options.others.clone(),
-            default_account: options.default_account,
-            init_scripts: options.init_scripts.clone(),
-            replays: options.replays.clone(),
-            console: options.console,
+                .then(|| options.settings.spare_wrapping_keys.clone()),
         };
-        let process = Process::new(&configs, settings)?;
+        let process = Process::new(&configs, options.settings.clone(), parts)?;
+        if let (Some(audit), None) = (&process.audit, data_dir) {
+            // Other clusters may append to the same files, and have the same Raft indexes.
+            audit.reset();
+        }
         if let Some(data_dir) = data_dir {
             if !has_data {
-                let snapshot = options.from.as_ref().map(|it| it.states());
+                let snapshot = options.settings.from.as_ref().map(|it| it.states());
                 origin::create(&process, data_dir, snapshot).await?;
             }
-            if let Some(snapshot) = &options.from {
+            if let Some(snapshot) = &options.settings.from {
                 initial_state::commit(&process, data_dir, &snapshot.states()).await?;
             }
             for region in &regions {
@@ -166,6 +163,13 @@ impl RunningCluster {
     /// The address for all regions.
     pub fn front_door(&self) -> SocketAddr {
         self.front_door
+    }
+
+    /// Pauses or resumes the request quotas, if it has any.
+    pub fn set_quotas_paused(&self, is_paused: bool) {
+        if let Some(throttle) = &self.nodes.process.access.throttle {
+            throttle.set_paused(is_paused);
+        }
     }
 
     /// Whether any credentials do.

@@ -55,6 +55,7 @@ impl Lifecycle {
     ) -> Arc<Lifecycle> {
         let origin = Origin {
             states: options
+                .settings
                 .from
                 .as_ref()
                 .map(|it| it.states())
@@ -279,7 +280,7 @@ impl ClusterControl for Lifecycle {
             let states = states.consistent(START_TIMEOUT).await;
             let mut snapshot = process.sealed_snapshot(&states.map_err(|why| anyhow!(why))?);
             if self.options.data_dir.is_none() {
-                snapshot.add_secrets(&process.secrets, self.options.from.as_deref());
+                snapshot.add_secrets(&process.secrets, self.options.settings.from.as_deref());
             }
             Ok(snapshot)
         })

@@ -1,32 +1,23 @@
 //! The options of a cluster in one process, and the configuration of each node that follows from them.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use meridian_api::OtherServices;
 use meridian_chaos::Profile;
-use meridian_emulators::local_kms::Placement;
-use meridian_emulators::localstack::InitScripts;
-use meridian_kms::{AccountId, RegionName};
+use meridian_kms::RegionName;
 use meridian_scenario::seed::{Authorization, Seed};
-use meridian_tls::ServerTls;
 
-use crate::audit::audit_log::AuditFiles;
-use crate::config::access::read_seed;
 use crate::config::node_config::{
     Fsync, NodeConfig, compaction_bytes_default, compaction_keep_entries_default,
 };
 use crate::config::xks::XksSettings;
 use crate::disk::lock::DataLock;
 use crate::disk::ownership::{refuse_left_out, regions_in};
-use crate::http::console::WebConsole;
-use crate::http::replays::Replays;
+use crate::process::settings::ClusterSettings;
 use crate::secrets::cluster_secrets::secrets_dir;
 use crate::secrets::key_files::{cluster_secret_file, root_key_file};
-use crate::serving::wrapping_keys::SpareWrappingKeys;
 use crate::snapshot::Snapshot;
 use crate::topology::limits::{check_node_count, check_region_count};
 use crate::topology::node_name::node_name;
@@ -34,7 +25,7 @@ use crate::up::ports::NodePlace;
 
 const NO_REGION: &str = "a cluster needs at least one region";
 
-/// What to start.
+/// The regions and the storage of a cluster, with its settings.
 #[derive(Clone)]
 pub struct UpOptions {
     /// Where to keep everything; in memory when left out.
@@ -47,42 +38,11 @@ pub struct UpOptions {
     pub founds_regions: bool,
     /// From 1 to 9; usually 1, 3 or 5.
     pub nodes_per_region: u64,
-    /// The front door. The regions' own ports follow it, and the nodes' ports
-    /// begin a hundred after it; port 0 lets the system choose all of them.
-    pub listen: SocketAddr,
-    /// Whether anybody may call who reaches the front door. See [`NodeConfig::public`].
-    pub public: bool,
-    /// Where to write down what happens; the cluster must not have any data yet.
-    pub record: Option<PathBuf>,
-    /// A file with what the cluster begins with.
-    pub seed: Option<PathBuf>,
-    /// A saved cluster to start from. Its regions are added to `regions`.
-    pub from: Option<Arc<Snapshot>>,
     /// Whether a reset may delete what is in the data directory.
     pub allow_reset: bool,
     /// The profile that is set after seeding, and after each reset.
     pub profile: Option<Profile>,
-    /// Refuses what an account asks for too fast: AWS's quotas times this.
-    pub throttle: Option<f64>,
-    /// Where to keep the audit log, if anywhere.
-    pub audit: AuditFiles,
-    /// Where the proxies of external key stores are.
-    pub xks: XksSettings,
-    /// A root certificate that attestation documents may lead back to.
-    pub attestation_root_file: Option<PathBuf>,
-    /// For clients that want to be encrypted.
-    pub tls: Option<ServerTls>,
-    /// Get what is not for KMS.
-    pub others: Option<OtherServices>,
-    /// The account of callers whose credentials name none.
-    pub default_account: AccountId,
-    /// The scripts that the program runs once the cluster is ready.
-    pub init_scripts: Arc<InitScripts>,
-    /// Real troubles that the console can play.
-    pub replays: Option<Arc<dyn Replays>>,
-    pub console: Option<&'static dyn WebConsole>,
-    /// The wrapping keys of earlier clusters. Only a cluster without a data directory uses them.
-    pub spare_wrapping_keys: SpareWrappingKeys,
+    pub settings: ClusterSettings,
 }
 
 impl UpOptions {
@@ -94,24 +54,9 @@ impl UpOptions {
             regions,
             founds_regions: false,
             nodes_per_region: 3,
-            listen: ([127, 0, 0, 1], 0).into(),
-            public: false,
-            record: None,
-            seed: None,
-            from: None,
             allow_reset: false,
             profile: None,
-            throttle: None,
-            audit: AuditFiles::default(),
-            xks: XksSettings::default(),
-            attestation_root_file: None,
-            tls: None,
-            others: None,
-            default_account: AccountId::default(),
-            init_scripts: Arc::default(),
-            replays: None,
-            console: None,
-            spare_wrapping_keys: SpareWrappingKeys::default(),
+            settings: ClusterSettings::default(),
         }
     }
 
@@ -120,14 +65,8 @@ impl UpOptions {
     /// # Errors
     /// The file cannot be read or is invalid, or there is no region.
     pub fn read_seed(&self) -> anyhow::Result<Option<Seed>> {
-        let Some(file) = &self.seed else {
-            return Ok(None);
-        };
-        let placement = Placement {
-            account: self.default_account,
-            region: self.regions.first().context(NO_REGION)?,
-        };
-        read_seed(file, &placement).map(Some)
+        self.settings
+            .read_seed(self.regions.first().context(NO_REGION)?)
     }
 
     /// Adds the regions of a snapshot to start from, which may be that of an interrupted reset.
@@ -181,7 +120,7 @@ impl UpOptions {
         for (at, name) in regions.iter().enumerate() {
             ensure!(!regions[..at].contains(name), "{name} is listed twice");
         }
-        if let (Some(data_dir), Some(_)) = (&self.data_dir, &self.record) {
+        if let (Some(data_dir), Some(_)) = (&self.data_dir, &self.settings.record) {
             ensure!(
                 !regions.iter().any(|it| data_dir.join(it.as_str()).exists()),
                 "recording a history requires an empty cluster, but {} contains data: choose \
@@ -195,7 +134,7 @@ impl UpOptions {
         Ok(())
     }
 
-    /// What the node would be told if it had its process to itself, but for the places of others.
+    /// The address and the storage of one node. It reads everything else from the settings.
     pub(crate) fn node_config(&self, region: &RegionName, node: &NodePlace) -> NodeConfig {
         let data_dir = self.data_dir.as_deref();
         let secrets = data_dir.map(secrets_dir).unwrap_or_default();
@@ -204,7 +143,7 @@ impl UpOptions {
             region: region.clone(),
             node_id: node.id,
             listen: node.address.to_string(),
-            public: self.public,
+            public: false,
             peer_listen: node_name(region, node.id),
             front_door: None,
             data_dir: data_dir.map(|it| it.join(region.as_str()).join(name)),
@@ -213,17 +152,17 @@ impl UpOptions {
             node_certificate_file: None,
             joins: false,
             allow_chaos: true,
-            audit_file: self.audit.records.clone(),
-            events_file: self.audit.events.clone(),
+            audit_file: None,
+            events_file: None,
             record_dir: None,
             fsync: Fsync::Durable,
             compaction_bytes: compaction_bytes_default(),
             compaction_entries: None,
             compaction_keep_entries: compaction_keep_entries_default(),
-            seed_file: self.seed.clone(),
-            throttle: self.throttle,
-            xks: self.xks.clone(),
-            attestation_root_file: self.attestation_root_file.clone(),
+            seed_file: None,
+            throttle: None,
+            xks: XksSettings::default(),
+            attestation_root_file: None,
             tls: None,
             regions: BTreeMap::new(),
         }

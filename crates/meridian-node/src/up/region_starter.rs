@@ -88,7 +88,8 @@ async fn start_region(
     let process = &running.process;
     let (at, nodes) = (process.directory.all().len(), options.nodes_per_region);
     check_region_count(at + 1)?;
-    let (place, listeners) = bind_region(&options.listen, at.try_into()?, name, nodes).await?;
+    let (place, listeners) =
+        bind_region(&options.settings.address(), at.try_into()?, name, nodes).await?;
     process.secrets.add(options.data_dir.as_deref(), name)?;
     if let Some(data_dir) = &options.data_dir {
         claim_nodes(&data_dir.join(name.as_str()), nodes)?;

@@ -29,6 +29,6 @@ pub fn run(args: &EnvArgs) -> anyhow::Result<()> {
     std::fs::create_dir_all(directory).with_context(|| format!("creating {name}"))?;
     let mut env = AppEnv::isolated(&args.endpoint, directory)?;
     env.set_default_region(&[args.region.to_string()]);
-    Console::new(OutputFormat::Json).document(&serde_json::to_value(env)?);
+    Console::new(OutputFormat::Json).document(&env.document());
     Ok(())
 }

@@ -14,7 +14,9 @@ use meridian_harness::{Control, Interrupt, Plan};
 use meridian_hunt::{Baseline, Kind, Options, Report, Severity, hunt};
 
 use crate::args::OutputFormat;
-use crate::commands::test::cluster_args::ClusterArgs;
+use crate::args::app::AppArgs;
+use crate::args::cluster::ClusterArgs;
+use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::console::Console;
 use crate::failure::{CouldNotRun, EndWith, advice};
 use crate::flags::{Item, whole};
@@ -39,6 +41,8 @@ Exit codes:
 
 #[derive(Args)]
 pub struct HuntArgs {
+    #[command(flatten)]
+    given: GivenFlags,
     /// Time budget; no new run starts after it
     #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse, default_value = "2m")]
     budget: Duration,
@@ -71,24 +75,26 @@ pub struct HuntArgs {
     update_baseline: bool,
     #[command(flatten)]
     cluster: ClusterArgs,
+    #[command(flatten)]
+    app: AppArgs,
     /// Directory for the scenario and output of each finding [default: .meridian-hunt]
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "DIR")]
     findings_dir: Option<PathBuf>,
     /// Write JUnit XML, with a test case for each finding and fault
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
     /// Write the findings as SARIF, for code scanning
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "FILE")]
     sarif: Option<PathBuf>,
     /// Append a Markdown summary of findings and call sites to this file
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
     /// Output format; JSON goes to standard output
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
     pub output: OutputFormat,
     /// Your test command with its arguments, after `--`
@@ -115,9 +121,10 @@ impl HuntArgs {
         self.check_jobs()?;
         let console = Console::beside_a_program();
         let baseline = self.read_baseline()?;
-        let mut plan = Plan::for_command(&self.cluster.regions, self.cluster.target());
+        let mut plan = Plan::for_command(&self.cluster.regions, self.cluster.target(None)?);
+        self.cluster.apply_to(&mut plan.scenario);
         plan.set_command(&self.command);
-        plan.app = self.cluster.app_options();
+        plan.app = self.app.options(&self.cluster);
         let command = shell_line(&self.command);
         let options = Options {
             plan,
@@ -179,7 +186,8 @@ impl HuntArgs {
         let reset: String = reset.map(|it| format!("sh -c {} && ", shell(it))).collect();
         let mut line = CommandLine::new(&format!("{reset}meridian test"));
         line.option("--scenario", [scenario]);
-        self.cluster.add_to(&mut line);
+        self.given.add_to::<ClusterArgs>(&mut line, &[]);
+        self.given.add_to::<AppArgs>(&mut line, &[]);
         line.finish(&self.command)
     }
 

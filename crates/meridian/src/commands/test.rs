@@ -1,7 +1,6 @@
 //! `meridian test -- COMMAND`: runs an application's tests against a cluster, and says whether the
 //! application survived.
 
-pub mod cluster_args;
 mod json;
 mod summary;
 mod terminal;
@@ -11,22 +10,24 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
-use clap::Args;
+use clap::{Arg, ArgAction, Args};
 use meridian_chaos::Profile;
 use meridian_harness::app::Output;
 use meridian_harness::{Control, FaultStep, Interrupt, Plan, RunResult};
 use meridian_scenario::{Limit, Scenario};
 
 use crate::args::OutputFormat;
+use crate::args::app::AppArgs;
+use crate::args::cluster::ClusterArgs;
+use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::commands::chaos::fault_step;
 use crate::commands::scenario::read_with_time_limit;
-use crate::commands::test::cluster_args::ClusterArgs;
 use crate::console::{Console, dim};
 use crate::failure::{CouldNotRun, EndWith, Interrupted};
-use crate::flags::{Item, whole};
+use crate::flags::whole;
 use crate::progress::Steps;
 use crate::shell::{CommandLine, shell_line};
-use crate::{activity, progress, report_files, span};
+use crate::{activity, progress, report_files};
 
 const DEFAULT_PROFILE: Profile = Profile::AwsTypical;
 
@@ -46,13 +47,10 @@ Exit codes:
   130  the run was interrupted";
 
 #[derive(Args)]
+#[command(mut_args = adapt_cluster_flag)]
 pub struct TestArgs {
-    /// Replication lag: instant, aws-typical, aws-worst or adversarial [default: aws-typical]
-    ///
-    /// With several profiles, the command runs once for each. With --scenario, the default is the
-    /// scenario's profile. `meridian chaos profile --help` describes them.
-    #[arg(long, value_name = "NAME,...", value_delimiter = ',', value_parser = Item(profile))]
-    profile: Vec<Profile>,
+    #[command(flatten)]
+    given: GivenFlags,
     /// Inject a fault, such as 'crash eu-west-1'; repeatable
     ///
     /// Takes the arguments of a `meridian chaos` command, plus `at` for the start (a time or an
@@ -79,6 +77,8 @@ pub struct TestArgs {
     random_seed: Option<u64>,
     #[command(flatten)]
     cluster: ClusterArgs,
+    #[command(flatten)]
+    app: AppArgs,
     /// Pass even if the command makes no KMS request
     #[arg(long)]
     allow_no_calls: bool,
@@ -86,21 +86,21 @@ pub struct TestArgs {
     #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse)]
     time_limit: Option<Duration>,
     /// Write HTML, JSON and JUnit XML reports into this directory
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Append a Markdown summary to this file, for a CI job or pull request
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
     /// Output format
     ///
     /// JSON goes to standard output, and the command's own output then goes to standard error.
-    #[arg(help_heading = "Output options")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
     pub output: OutputFormat,
     /// Also show each of Meridian's own guarantees
-    #[arg(short, long, help_heading = "Output options")]
+    #[arg(short, long, help_heading = OUTPUT_OPTIONS)]
     verbose: bool,
     /// Your test command with its arguments, after `--`
     #[arg(
@@ -123,9 +123,19 @@ struct Run {
     result: RunResult,
 }
 
-fn profile(name: &str) -> Result<Profile, String> {
-    let names = || Profile::ALL.map(Profile::name).join(", ");
-    Profile::from_name(name).ok_or_else(|| format!("the profiles are {}", names()))
+/// Lets `--profile` take a list.
+fn adapt_cluster_flag(flag: Arg) -> Arg {
+    if flag.get_long() != Some("profile") {
+        return flag;
+    }
+    let help = "Replication lag [default: aws-typical, or the scenario's]";
+    let details = "With several profiles, the command runs once for each. `meridian chaos profile \
+                   --help` describes them.";
+    flag.action(ArgAction::Append)
+        .value_delimiter(',')
+        .value_name("NAME,...")
+        .help(help)
+        .long_help(format!("{help}\n\n{details}"))
 }
 
 pub async fn run(args: TestArgs) -> anyhow::Result<()> {
@@ -134,7 +144,7 @@ pub async fn run(args: TestArgs) -> anyhow::Result<()> {
     let read = |file: &Path| read_with_time_limit(file, args.time_limit);
     let scenario = args.scenario.as_deref().map(read).transpose();
     let scenario = scenario.context(CouldNotRun)?;
-    let profiles = match (args.profile.as_slice(), &scenario) {
+    let profiles = match (args.cluster.profile.as_slice(), &scenario) {
         ([], Some(_)) => vec![None],
         ([], None) => vec![Some(DEFAULT_PROFILE)],
         (given, _) => given.iter().copied().map(Some).collect(),
@@ -204,7 +214,7 @@ async fn run_once(
 
 impl TestArgs {
     fn plan(&self, scenario: Option<&Scenario>, profile: Option<Profile>) -> anyhow::Result<Plan> {
-        let (regions, target) = (&self.cluster.regions, self.cluster.target());
+        let (regions, target) = (&self.cluster.regions, self.cluster.target(None)?);
         let mut plan = match scenario {
             Some(scenario) => Plan::new(scenario.clone(), target),
             None => Plan::for_command(regions, target),
@@ -216,9 +226,7 @@ impl TestArgs {
             !plan.command().is_empty(),
             "no command to run: add one after `--`, or as `run` in the scenario"
         );
-        for region in regions {
-            plan.add_region(region.as_str());
-        }
+        self.cluster.apply_to(&mut plan.scenario);
         for fault in &self.fault {
             plan.add_fault(fault.clone())?;
         }
@@ -229,7 +237,7 @@ impl TestArgs {
         scenario.limits.extend(self.limit.iter().cloned());
         scenario.profile = profile.map_or(scenario.profile, Into::into);
         scenario.seed = self.random_seed.unwrap_or(scenario.seed);
-        plan.app = self.cluster.app_options();
+        plan.app = self.app.options(&self.cluster);
         plan.app.allow_no_calls = self.allow_no_calls;
         plan.app.capture_output = self.report.is_some();
         plan.app.output = match self.output {
@@ -244,12 +252,8 @@ impl TestArgs {
         let mut line = CommandLine::new("meridian test");
         line.option("--scenario", &self.scenario);
         line.option("--profile", profile.map(Profile::name));
-        self.cluster.add_to(&mut line);
-        line.option("--random-seed", self.random_seed.map(|it| it.to_string()));
-        line.option("--time-limit", self.time_limit.map(span::show));
-        line.switch("--allow-no-calls", self.allow_no_calls);
-        line.option("--limit", self.limit.iter().map(ToString::to_string));
-        line.option("--fault", self.fault.iter().map(|it| &it.text));
+        self.given
+            .add_to::<TestArgs>(&mut line, &["scenario", "profile"]);
         line.finish(&self.command)
     }
 }
@@ -279,20 +283,11 @@ mod tests {
 
     #[test]
     fn the_repeat_line_has_every_flag_that_can_change_the_result() {
-        let line = "--scenario 'my outage.yaml' --profile instant --seed-file=-a --from b \
-            --secrets-dir c --regions eu-west-1,us-west-2 --listen 127.0.0.1:1 --public \
-            --others http://127.0.0.1:2/ --default-account 111122223333 --as-aws --real-aws \
-            --isolate test --random-seed 7 --time-limit '1m 30s' --allow-no-calls \
-            --limit 'recovers within 5s' --fault 'crash eu-west-1' -- true '`id`'";
+        let line = "--scenario 'my outage.yaml' --profile instant --fault 'crash eu-west-1' \
+            --fault 'crash us-west-2' --limit 'recovers within 5s' --random-seed 7 \
+            --regions eu-west-1,us-west-2 --throttle=2 --seed-file=-a --listen 1 --public \
+            --as-aws --isolate test --allow-no-calls --time-limit '1m 30s' -- true '`id`'";
         let command = TestArgs::augment_args(Command::new("test"));
-        let arguments = command.get_arguments();
-        let arguments = arguments.filter(|it| it.get_help_heading() != Some("Output options"));
-        for flag in arguments.filter_map(clap::Arg::get_long) {
-            assert!(
-                line.contains(&format!("--{flag}")),
-                "add --{flag} to the line"
-            );
-        }
         let words = line
             .split('\'')
             .enumerate()
@@ -300,7 +295,7 @@ mod tests {
                 0 => part.split_whitespace().collect(),
                 _ => vec![part],
             });
-        let matches = command.try_get_matches_from(["test"].into_iter().chain(words));
+        let matches = command.try_get_matches_from(["test", "--verbose"].into_iter().chain(words));
         let args = TestArgs::from_arg_matches(&matches.unwrap()).unwrap();
         assert_eq!(
             args.again(Some(Profile::Instant)),

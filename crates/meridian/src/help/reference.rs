@@ -1,8 +1,9 @@
 //! Generates docs/reference/commands.md from the definitions of the commands.
 
-use clap::{Arg, Command, CommandFactory as _, Subcommand as _};
+use clap::{Arg, Args as _, Command, CommandFactory as _, Subcommand as _};
 
 use super::{GROUPS, examples};
+use crate::args::cluster::ClusterArgs;
 use crate::cli::Cli;
 use crate::commands::chaos::FaultCommand;
 use crate::generated::{assert_current, cell};
@@ -90,6 +91,10 @@ fn is_client_option(arg: &&Arg) -> bool {
     arg.get_help_heading() == Some(CLIENT_OPTIONS)
 }
 
+fn cluster_options() -> Command {
+    ClusterArgs::augment_args(Command::new("cluster"))
+}
+
 /// The long description. A list under a line that ends in a colon keeps its columns.
 fn description(command: &Command) -> String {
     let about = command.get_long_about().or(command.get_about());
@@ -111,7 +116,15 @@ fn section(command: &Command, path: &str) -> String {
     }
     text += "```\n";
     let visible = || command.get_arguments().filter(|it| !it.is_hide_set());
-    text += &options(visible().filter(|it| !is_client_option(it)));
+    let shared: Vec<String> = cluster_options().get_arguments().map(option_row).collect();
+    let starts_cluster = command
+        .get_groups()
+        .any(|it| Some(it.get_id()) == ClusterArgs::group_id().as_ref());
+    let is_shared = |it: &Arg| starts_cluster && shared.contains(&option_row(it));
+    text += &options(visible().filter(|it| !is_client_option(it) && !is_shared(it)));
+    if starts_cluster {
+        text += "\nAlso takes the [cluster options](#cluster-options).\n";
+    }
     if visible().any(|it| is_client_option(&it)) {
         text += "\nAlso takes the [common options](#common-options).\n";
     }
@@ -141,10 +154,12 @@ fn the_page_of_commands_is_current() {
     }
     let status = top.find_subcommand("status").unwrap();
     let shared = options(status.get_arguments().filter(is_client_option));
+    let cluster = options(cluster_options().get_arguments());
     let shared = format!(
         "\n## {CLIENT_OPTIONS}\n\nCommands that call a running cluster take these options. They \
          sign their requests with\n`AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` if those are \
-         set.\n{shared}"
+         set.\n{shared}\n## Cluster options\n\n`up`, `test`, `hunt`, `scenario run` and `replay` \
+         take these options for the clusters that they start.\n{cluster}"
     );
     assert_current("commands.md", &[HEAD, &index, &shared, &sections].concat());
 }

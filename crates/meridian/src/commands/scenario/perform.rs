@@ -1,39 +1,39 @@
 //! Performs a scenario, from a file or from the library.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
 use meridian_analysis::{Application, Case, Run};
-use meridian_harness::{ClusterOptions, Control, Interrupt, Plan, Status, Target, step_cases};
+use meridian_harness::{Control, Interrupt, Plan, Status, step_cases};
 use meridian_judge::{History, Verdict};
 use meridian_scenario::{Scenario, ScenarioResult};
 use meridian_sim::scenario::{Performed, RunOptions, perform};
 use serde_json::{Value, json};
 
 use super::show;
-use crate::args::{OutputFormat, listen_address};
+use crate::args::OutputFormat;
+use crate::args::cluster::ClusterArgs;
+use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::console::{Console, bold};
 use crate::failure::{Interrupted, advice};
 use crate::flags::whole;
 use crate::progress::{self, Steps, print_step, printer};
 use crate::shell::CommandLine;
-use crate::web_console::EmbeddedConsole;
 use crate::{activity, report_files, span};
 
 #[derive(Args)]
 pub struct PerformArgs {
+    #[command(flatten)]
+    given: GivenFlags,
     /// Run in simulated time, which finishes at once [default: real time]
-    #[arg(long)]
+    ///
+    /// The cluster options that need real nodes are then refused.
+    #[arg(long, conflicts_with_all = ClusterArgs::live_only())]
     simulate: bool,
-    /// Address or port of the cluster, for your application [default: a free port]
-    #[arg(long, value_name = "ADDR", value_parser = listen_address, conflicts_with = "simulate")]
-    listen: Option<SocketAddr>,
-    /// Load accounts, users and keys from this seed file
-    #[arg(long, alias = "keys", value_name = "FILE", conflicts_with = "simulate")]
-    seed_file: Option<PathBuf>,
+    #[command(flatten)]
+    cluster: ClusterArgs,
     /// Let the scenario's commands keep your real AWS credentials and config
     #[arg(long, conflicts_with = "simulate")]
     real_aws: bool,
@@ -43,18 +43,23 @@ pub struct PerformArgs {
     random_seed: Option<u64>,
     /// Print every event; requires --simulate
     #[arg(long, requires = "simulate")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     trace: bool,
     /// Write the history to this file, for `meridian judge`
     #[arg(long, value_name = "FILE")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     history: Option<PathBuf>,
     /// Write HTML, JSON and JUnit XML reports into this directory
     #[arg(long, value_name = "DIR")]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     report: Option<PathBuf>,
     /// Show each guarantee and the replication timings
     #[arg(short, long)]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     verbose: bool,
     /// Output format
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
+    #[arg(help_heading = OUTPUT_OPTIONS)]
     pub output: OutputFormat,
 }
 
@@ -93,6 +98,13 @@ pub async fn run(
     story: Option<&str>,
 ) -> anyhow::Result<()> {
     let console = Console::new(args.output);
+    let mut changed = scenario.clone();
+    args.cluster.apply_to(&mut changed);
+    anyhow::ensure!(
+        scenario.drawn.is_none() || changed == *scenario,
+        "cluster options cannot change a scenario that `simulate --shrink` wrote: remove them"
+    );
+    let scenario = &changed;
     if !scenario.about.is_empty() {
         console.say(bold(&scenario.about));
     }
@@ -105,15 +117,13 @@ pub async fn run(
         false => live(console, scenario, args, line).await?,
     };
     let mut again = CommandLine::new(&format!("meridian {line}"));
-    again.switch("--simulate", args.simulate);
+    args.given
+        .add_to::<PerformArgs>(&mut again, &["random-seed"]);
     let seed = args.simulate.then_some(performed.outcome.seed);
     again.option(
         "--random-seed",
         seed.or(args.random_seed).map(|it| it.to_string()),
     );
-    again.option("--listen", args.listen.map(|it| it.to_string()));
-    again.option("--seed-file", &args.seed_file);
-    again.switch("--real-aws", args.real_aws);
     let again = again.finish(&[]);
     let cases = [cases(&performed.outcome), limits.clone()].concat();
     let broken = limits
@@ -222,15 +232,10 @@ async fn live(
         "a scenario that `simulate --shrink` wrote runs only in simulated time: add --simulate"
     );
     announce(console, scenario, line);
-    let target = Target::New(Box::new(ClusterOptions {
-        seed_file: args.seed_file.clone(),
-        listen: args.listen,
-        history: args.history.clone(),
-        console: Some(&EmbeddedConsole),
-        ..ClusterOptions::default()
-    }));
+    let target = args.cluster.target(args.history.clone())?;
     let mut plan = Plan::new(scenario.clone(), target);
     plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);
+    plan.app.regions = args.cluster.region_names();
     plan.app.real_aws = args.real_aws;
     plan.app.capture_output = args.report.is_some();
     let printer = printer(console, Some(&scenario.name), Steps::All);

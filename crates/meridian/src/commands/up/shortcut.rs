@@ -31,7 +31,7 @@ mod tests {
     fn only_valid_arguments_of_up_are_parsed() {
         let args = parse("meridian up --ephemeral --nodes-per-region 5").unwrap();
         assert!(args.ephemeral);
-        assert_eq!((args.nodes_per_region, args.regions.len()), (5, 3));
+        assert_eq!(args.cluster.nodes_per_region, Some(5));
         for line in [
             "meridian",
             "meridian down",

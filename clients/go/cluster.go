@@ -35,6 +35,7 @@ type options struct {
 	regions     []string
 	seedFile    string
 	credentials aws.Credentials
+	realAWS     bool
 }
 
 // WithRegions replaces the default regions us-east-1, eu-west-1 and ap-southeast-2.
@@ -54,6 +55,12 @@ func WithCredentials(accessKeyID, secretAccessKey string) Option {
 	return func(o *options) {
 		o.credentials = aws.Credentials{AccessKeyID: accessKeyID, SecretAccessKey: secretAccessKey}
 	}
+}
+
+// WithRealAWS makes [Cluster.Environ] and [Cluster.Setenv] keep your AWS credentials and
+// configuration. Only KMS requests go to the cluster.
+func WithRealAWS() Option {
+	return func(o *options) { o.realAWS = true }
 }
 
 // New returns a clean cluster, which the test has to itself until it ends. It resets the process of

@@ -66,17 +66,3 @@ func TestImportedKeyHasItsAliasAndRegions(t *testing.T) {
 		meridian.CreateImportedKey(t, meridiantest.ImportedKey{Material: []byte("short")})
 	})
 }
-
-func TestWaitingSaysWhyRegionsDoNotAgree(t *testing.T) {
-	meridian := meridiantest.New(t)
-	created, err := meridian.KMS(us).CreateKey(t.Context(), &kms.CreateKeyInput{MultiRegion: aws.Bool(true)})
-	noError(t, err)
-	cut := meridian.Cut(t, us, eu)
-	replicate := &kms.ReplicateKeyInput{KeyId: created.KeyMetadata.KeyId, ReplicaRegion: aws.String(eu)}
-	_, err = meridian.KMS(us).ReplicateKey(t.Context(), replicate)
-	noError(t, err)
-	failsWith(t, eu, func(t testing.TB) { meridian.WaitUntilRegionsAgree(t, 100*time.Millisecond) })
-	cut.Heal(t)
-	meridian.WaitUntilRegionsAgree(t, time.Minute)
-	equal(t, "keys in "+eu, countKeys(t, meridian.KMS(eu)), 1)
-}

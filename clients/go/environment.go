@@ -1,6 +1,7 @@
 package meridiantest
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"slices"
@@ -43,12 +44,19 @@ func (c *Cluster) appVariables(t testing.TB) variables {
 	check(t, c.checkOpen())
 	var v variables
 	if c.variables != nil {
-		v = variables{Set: maps.Clone(c.variables.Set), Unset: c.variables.Unset}
+		v = *c.variables
 	} else {
 		cmd := command("env", "--endpoint="+c.endpoint, "--region="+c.regions[0], "--directory="+t.TempDir())
 		check(t, runJSON(cmd, &v))
 	}
+	if c.options.realAWS {
+		if v.RealAWS == nil {
+			check(t, errors.New("the real-AWS option needs a newer `meridian` program"))
+		}
+		return *v.RealAWS
+	}
 	if c.options.credentials.HasKeys() {
+		v.Set = maps.Clone(v.Set)
 		maps.Copy(v.Set, credentialVariables(c.options.credentials).Set)
 	}
 	return v
@@ -56,8 +64,9 @@ func (c *Cluster) appVariables(t testing.TB) variables {
 
 // variables are changes to an environment, as "meridian env" prints them.
 type variables struct {
-	Set   map[string]string
-	Unset []string
+	Set     map[string]string
+	Unset   []string
+	RealAWS *variables `json:"real_aws"`
 }
 
 func credentialVariables(credentials aws.Credentials) variables {

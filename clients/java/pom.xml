@@ -77,7 +77,7 @@
           <sourceDirectories>
             <directory>src</directory>
             <directory>../../tests/java/src</directory>
-            <directory>../../tests/rotation/fixture_programs</directory>
+            <directory>../../tests/sdk/fixture_programs</directory>
             <directory>../../crates/meridian-harness/plugins/java/src</directory>
             <directory>../../tests/applications/suites/java/src</directory>
           </sourceDirectories>

@@ -5,13 +5,11 @@
 const { mkdtempSync, rmSync } = require('node:fs')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
-const { runJson } = require('./command.cjs')
+const { MeridianError, runJson } = require('./command.cjs')
 const { realProcess, shared } = require('./shared.cjs')
 
 /** @typedef {Record<string, string | undefined>} Variables `undefined` means unset. */
-
-const FOR_KMS =
-  /^(AWS_ENDPOINT_URL_KMS|AWS_IGNORE_CONFIGURED_ENDPOINT_URLS|AWS_USE_\w+_ENDPOINT|MERIDIAN_\w+|NO_PROXY)$/i
+/** @typedef {{ set: Record<string, string>, unset: string[], real_aws?: Printed }} Printed What `meridian env` prints. */
 
 /**
  * Oldest first. They may end in any order.
@@ -50,20 +48,14 @@ function userCredentials() {
 }
 
 /**
- * Reads what `meridian env` prints.
- * @param {{ set: Record<string, string>, unset: string[] }} document
+ * @param {Printed} printed
+ * @param {boolean} realAws
  * @returns {Variables}
  */
-function variablesOf({ set, unset }) {
-  return { ...Object.fromEntries(unset.map((name) => [name, undefined])), ...set }
-}
-
-/**
- * Those that take KMS calls to the cluster, without those that replace the user's account.
- * @param {Variables} variables
- */
-function onlyKms(variables) {
-  return Object.fromEntries(Object.entries(variables).filter(([name]) => FOR_KMS.test(name)))
+function variablesOf(printed, realAws) {
+  const changes = realAws ? printed.real_aws : printed
+  if (!changes) throw new MeridianError('the real-AWS option needs a newer `meridian` program')
+  return { ...Object.fromEntries(changes.unset.map((name) => [name, undefined])), ...changes.set }
 }
 
 /** A new private directory, which is removed when this process exits. */
@@ -76,7 +68,7 @@ function temporaryDirectory() {
   return mkdtempSync(join(directory, 'files-'))
 }
 
-/** @type {Map<string, Variables>} */
+/** @type {Map<string, Printed>} */
 const cached = new Map()
 
 /**
@@ -91,7 +83,7 @@ async function variablesFor(endpoint, region) {
   let variables = cached.get(key)
   if (!variables) {
     const flags = [`--endpoint=${endpoint}`, `--region=${region}`, `--directory=${temporaryDirectory()}`]
-    variables = variablesOf(await runJson(['env', ...flags], user))
+    variables = /** @type {Printed} */ (await runJson(['env', ...flags], user))
     cached.set(key, variables)
   }
   return variables
@@ -117,4 +109,4 @@ function override(values) {
   }
 }
 
-module.exports = { onlyKms, override, temporaryDirectory, userCredentials, userEnvironment, variablesFor, variablesOf }
+module.exports = { override, temporaryDirectory, userCredentials, userEnvironment, variablesFor, variablesOf }

@@ -6,7 +6,7 @@ const { rmSync, writeFileSync } = require('node:fs')
 const { join, resolve } = require('node:path')
 const { fileURLToPath } = require('node:url')
 const { MeridianError, ProgramNotFound, runJson } = require('./command.cjs')
-const { onlyKms, override, temporaryDirectory, variablesFor } = require('./environment.cjs')
+const { override, temporaryDirectory, variablesFor, variablesOf } = require('./environment.cjs')
 const { acquire } = require('./pool.cjs')
 const { send } = require('./transport.cjs')
 
@@ -31,7 +31,7 @@ class Cluster {
    * @param {readonly string[]} regions
    */
   constructor(endpoint, regions) {
-    this.endpoint = endpoint
+    this.endpoint = endpoint.replace(/\/$/, '')
     this.regions = regions
   }
 
@@ -64,7 +64,7 @@ class Cluster {
   async #variables(realAws) {
     try {
       const variables = this.#lease?.variables ?? (await variablesFor(this.endpoint, this.regions[0]))
-      return realAws ? onlyKms(variables) : variables
+      return variablesOf(variables, realAws)
     } catch (error) {
       // A cluster that runs elsewhere needs no program here.
       if (!(error instanceof ProgramNotFound)) throw error
@@ -144,7 +144,7 @@ class Cluster {
   /** @param {object} fault */
   async fault(fault) {
     const { id } = await this.request('POST', '/chaos/faults', fault)
-    const heal = () => this.request('DELETE', `/chaos/faults/${id}`, undefined, [200, 404])
+    const heal = () => this.request('DELETE', `/chaos/faults/${encodeURIComponent(id)}`, undefined, [200, 404])
     return { id, heal, [Symbol.asyncDispose]: heal }
   }
 
@@ -201,7 +201,7 @@ class Cluster {
 
   /** @param {string} name */
   setProfile(name) {
-    return this.request('PUT', `/chaos/profile/${name}`)
+    return this.request('PUT', `/chaos/profile/${encodeURIComponent(name)}`)
   }
 
   heal() {

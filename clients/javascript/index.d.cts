@@ -90,4 +90,6 @@ export class Cluster implements AsyncDisposable {
   setProfile(name: 'instant' | 'aws-typical' | 'aws-worst' | 'adversarial'): Promise<unknown>
   /** Ends all faults. */
   heal(): Promise<unknown>
+  /** Calls one of the cluster's own HTTP routes, and returns the JSON response. */
+  request(method: string, path: string, document?: unknown): Promise<unknown>
 }

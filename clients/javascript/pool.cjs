@@ -6,7 +6,7 @@
 const { createHash } = require('node:crypto')
 const { readFileSync } = require('node:fs')
 const { ClusterProcess, MeridianError } = require('./command.cjs')
-const { userEnvironment, variablesOf } = require('./environment.cjs')
+const { userEnvironment } = require('./environment.cjs')
 const { shared } = require('./shared.cjs')
 const { send } = require('./transport.cjs')
 
@@ -25,7 +25,7 @@ const IDLE_PROCESSES_MAX = 4
  * @typedef {object} Lease
  * @property {string} endpoint
  * @property {readonly string[]} regions
- * @property {import('./environment.cjs').Variables} [variables]
+ * @property {import('./environment.cjs').Printed} [variables]
  * @property {boolean} [neverReset]
  * @property {() => Promise<unknown>} [release]
  */
@@ -67,7 +67,7 @@ async function fromHarness(harness, { regions, seedFile }) {
   return {
     endpoint: lease.endpoint,
     regions: lease.regions,
-    variables: variablesOf(lease.environment),
+    variables: lease.environment,
     release: () => send('DELETE', `${harness}/clusters/${lease.id}`),
   }
 }

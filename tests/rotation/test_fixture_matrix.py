@@ -11,8 +11,9 @@ import pytest
 
 import calls
 from cases import CLUSTERS, PROFILES, Case, cover_pairs
+from client_programs import FIXTURES
 from cluster import US, binary
-from fixture_drivers import FIXTURES, Fixture
+from fixture_drivers import CREATE, START, Fixture
 from story import Story
 from story_faults import FAULTS
 from test_matrix import cluster as cluster
@@ -74,14 +75,17 @@ def test_the_helper_creates_one_key_that_works_everywhere(case, built, cluster, 
 def test_meridian_test_does_not_blame_the_application(client, built, tmp_path):
     """With the default profile, in real time."""
     fault = f"--fault=refuse {US} ThrottlingException --operation CreateKey --first 2"
+    (tmp_path / "calls").write_text(f"{json.dumps(START)}\n{json.dumps(CREATE)}\n")
+    command = ["sh", "-c", '"$@" < calls', "sh", *built(client)]
     finished = subprocess.run(
-        [binary(), "test", "--output=json", fault, "--", *built(client)],
+        [binary(), "test", "--output=json", fault, "--", *command],
         cwd=tmp_path,
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
     )
     assert finished.returncode == 0, finished.stderr
+    assert '"mrk-' in finished.stderr
     [run] = json.loads(finished.stdout)["runs"]
     assert (run["name"], run["status"], run["warnings"]) == ("aws-typical", "survived", [])
     assert "✗" not in finished.stderr

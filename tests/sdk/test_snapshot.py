@@ -167,5 +167,8 @@ def test_a_snapshot_does_not_lose_enforced_authorization(tmp_path):
         cluster.administrator = ("AKIAROOT", "secret")
         cluster.command("snapshot", "save", "saved")
     assert "--seed-file" in refusal(tmp_path, "--from", "saved")
+    # The seed file is read even if only the snapshot names regions.
+    (tmp_path / "open").write_text("version: 1")
+    assert "--seed-file" in refusal(tmp_path, "--from", "saved", "--seed-file", "open")
     with started(restored(tmp_path, tmp_path / "saved", seed=seed)) as cluster:
         assert cluster.http("POST", "/snapshot")[0] == 403

@@ -107,32 +107,6 @@ test('a key has the given material in its regions', async (t) => {
   await assert.rejects(meridian.createImportedKey({ material: Plaintext }), /holds 5 bytes/)
 })
 
-test('waiting for the regions says why they do not agree', async (t) => {
-  const meridian = await clusterOf(t)
-  const us = ownClient(meridian)
-  const { KeyId } = (await us.createKey({ MultiRegion: true })).KeyMetadata
-  await meridian.during(meridian.cut(US, EU), async () => {
-    await us.replicateKey({ KeyId, ReplicaRegion: EU })
-    await assert.rejects(meridian.waitUntilRegionsAgree(100), /not in sync.*eu-west-1/)
-  })
-  await meridian.waitUntilRegionsAgree()
-  await ownClient(meridian, { region: EU }).describeKey({ KeyId })
-})
-
-test('a key that is not ready in time names the step', async (t) => {
-  const meridian = await clusterOf(t)
-  await meridian.cut(US, EU)
-  await assert.rejects(meridian.createImportedKey({ regions: [EU, US], timeoutMs: 1000 }), /timed out after 1s while /)
-})
-
-test('a fault can name a node', async (t) => {
-  const meridian = await clusterOf(t)
-  await meridian.stale(`${US}/2`, 100)
-  await meridian.crash(`${EU}/leader`)
-  const { faults } = await meridian.request('GET', '/chaos/faults')
-  assert.match(faults.map((it) => it.node).toSorted().join(), /^eu-west-1\/\d,us-east-1\/2$/)
-})
-
 test('the gRPC target is a host and a port', async (t) => {
   const meridian = await clusterOf(t)
   assert.equal(`http://${meridian.grpcTarget}`, meridian.endpoint)

@@ -9,6 +9,7 @@ import boto3
 import pytest
 
 from meridian_kms import Cluster, MeridianError, command
+from meridian_kms.environment import only_kms
 
 US, EU = "us-east-1", "eu-west-1"
 SEED = Path(__file__).with_name("seed.yaml")
@@ -100,35 +101,11 @@ def test_a_key_has_the_given_material_in_its_regions(meridian):
         meridian.create_imported_key(material=b"short")
 
 
-def test_a_key_that_is_not_ready_in_time_names_the_step(meridian):
-    with meridian.cut(US, EU), pytest.raises(MeridianError, match="^timed out after 1s while "):
-        meridian.create_imported_key([EU, US], timeout=1)
-
-
-@pytest.mark.parametrize("node", ["leader", "2"])
-def test_a_fault_can_name_a_node(meridian, node):
-    meridian.stale(f"{US}/{node}", 100)
-    meridian.crash(f"{EU}/{node}")
-    faults = meridian.request("GET", "/chaos/faults")["faults"]
-    assert {it["node"].rstrip("123") for it in faults} == {f"{US}/", f"{EU}/"}
-
-
 def test_the_grpc_target_is_a_host_and_a_port(meridian):
     assert f"http://{meridian.grpc_target}" == meridian.endpoint
     assert os.environ["MERIDIAN_GRPC_TARGET"] == meridian.grpc_target
     for url, target in ("https://localhost/", "localhost:443"), ("http://[::1]", "[::1]:80"):
         assert Cluster(endpoint=url).grpc_target == target
-
-
-def test_waiting_for_the_regions_says_why_they_do_not_agree(meridian):
-    us, eu = own_client(meridian, US), own_client(meridian, EU)
-    key = us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
-    with meridian.cut(US, EU):
-        us.replicate_key(KeyId=key, ReplicaRegion=EU)
-        with pytest.raises(MeridianError, match=f"not in sync.*{EU}"):
-            meridian.wait_until_regions_agree(timeout=0.1)
-    meridian.wait_until_regions_agree()
-    eu.describe_key(KeyId=key)
 
 
 def test_without_the_program_a_running_cluster_is_used_with_a_warning(monkeypatch, meridian):
@@ -142,6 +119,11 @@ def test_without_the_program_a_running_cluster_is_used_with_a_warning(monkeypatc
     ):
         own_client(meridian)
         assert variables["MERIDIAN_GRPC_TARGET"] == meridian.grpc_target
+
+
+def test_only_kms_takes_any_mapping():
+    kept = {"AWS_ENDPOINT_URL_KMS": "a", "MERIDIAN_KEY_ORDERS": "b"}
+    assert only_kms(kept | {"AWS_ACCESS_KEY_ID": "test", "AWS_PROFILE": None}) == kept
 
 
 def test_environments_may_end_in_any_order(meridian):

@@ -21,6 +21,7 @@ pub struct Cluster {
     regions: Vec<String>,
     source: Source,
     environment: OnceLock<Environment>,
+    real_aws: bool,
 }
 
 impl Cluster {
@@ -60,12 +61,14 @@ impl Cluster {
         regions: Vec<String>,
         source: Source,
         environment: Option<Environment>,
+        real_aws: bool,
     ) -> Cluster {
         Cluster {
             endpoint,
             regions,
             source,
             environment: environment.map(OnceLock::from).unwrap_or_default(),
+            real_aws,
         }
     }
 
@@ -102,7 +105,7 @@ impl Cluster {
         if let Some(environment) = self.environment.get() {
             return Ok(environment);
         }
-        let computed = Environment::compute(&self.endpoint, &self.regions[0])?;
+        let computed = Environment::compute(&self.endpoint, &self.regions[0], self.real_aws)?;
         Ok(self.environment.get_or_init(|| computed))
     }
 
@@ -210,12 +213,11 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn request(
-        &self,
-        method: &str,
-        path: &str,
-        body: Option<&Value>,
-    ) -> Result<Value, Error> {
+    /// Calls one of the cluster's own HTTP routes, and returns the JSON response.
+    ///
+    /// # Errors
+    /// The request fails.
+    pub fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Error> {
         send(method, &format!("{}{path}", self.endpoint), body)
     }
 }

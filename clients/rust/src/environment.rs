@@ -31,21 +31,35 @@ impl Environment {
     }
 
     /// Runs `meridian env`.
-    pub(crate) fn compute(endpoint: &str, region: &str) -> Result<Environment, Error> {
+    pub(crate) fn compute(
+        endpoint: &str,
+        region: &str,
+        real_aws: bool,
+    ) -> Result<Environment, Error> {
         let files = TempDir::with_prefix("meridian-")
             .map_err(|error| Error::Refused(format!("creating a temporary directory: {error}")))?;
         let mut command = meridian(&["env", "--endpoint", endpoint, "--region", region]);
         let document = run_json(command.arg("--directory").arg(files.path()), &[])?;
-        Ok(Environment::read(&document, Some(files)))
+        Environment::read(&document, Some(files), real_aws)
     }
 
     /// Reads what `meridian env` prints.
-    pub(crate) fn read(document: &Value, files: Option<TempDir>) -> Environment {
+    pub(crate) fn read(
+        document: &Value,
+        files: Option<TempDir>,
+        real_aws: bool,
+    ) -> Result<Environment, Error> {
+        let too_old =
+            || Error::Refused("the real-AWS option needs a newer `meridian` program".into());
+        let document = match real_aws {
+            true => document.get("real_aws").ok_or_else(too_old)?,
+            false => document,
+        };
         let set = document["set"].as_object().into_iter().flatten();
-        Environment {
+        Ok(Environment {
             set: set.map(|(name, it)| (name.clone(), text(it))).collect(),
             unset: elements(&document["unset"]).map(text).collect(),
             _files: files,
-        }
+        })
     }
 }

@@ -11,7 +11,7 @@ mod transport;
 
 pub use cluster::Cluster;
 pub use environment::Environment;
-pub use faults::Fault;
+pub use faults::{Calls, Fault};
 pub use source::Builder;
 
 /// The default regions of a cluster.

@@ -29,6 +29,7 @@ fn idle() -> MutexGuard<'static, Pool> {
 pub struct Builder {
     regions: Vec<String>,
     seed_file: Option<PathBuf>,
+    real_aws: bool,
 }
 
 /// Where a cluster comes from, and so what happens when it is dropped.
@@ -55,6 +56,13 @@ impl Builder {
         self
     }
 
+    /// Makes [`Cluster::environment`] keep your AWS credentials and configuration. Only KMS
+    /// requests go to the cluster.
+    pub fn real_aws(mut self) -> Builder {
+        self.real_aws = true;
+        self
+    }
+
     /// As [`Cluster::start`]. With regions or a seed file, `MERIDIAN_ENDPOINT` is not used.
     ///
     /// # Errors
@@ -78,8 +86,15 @@ impl Builder {
         }
         let is_default = self.regions.is_empty() && self.seed_file.is_none();
         if let Some(endpoint) = variable("MERIDIAN_ENDPOINT").filter(|_| is_default) {
+            let endpoint = endpoint.trim_end_matches('/').to_owned();
             let regions = REGIONS.map(str::to_owned).into();
-            return Ok(Cluster::new(endpoint, regions, Source::Named, None));
+            return Ok(Cluster::new(
+                endpoint,
+                regions,
+                Source::Named,
+                None,
+                self.real_aws,
+            ));
         }
         let key = reuse.then(|| self.pool_key()).transpose()?;
         let process = match key.as_ref().and_then(reset_idle) {
@@ -88,7 +103,7 @@ impl Builder {
         };
         let (endpoint, regions) = (process.endpoint.clone(), process.regions.clone());
         let source = Source::Process(process, key);
-        Ok(Cluster::new(endpoint, regions, source, None))
+        Ok(Cluster::new(endpoint, regions, source, None, self.real_aws))
     }
 
     fn pool_key(&self) -> Result<PoolKey, Error> {
@@ -118,7 +133,12 @@ impl Builder {
             text(&lease["endpoint"]),
             elements(&lease["regions"]).map(text).collect(),
             Source::Leased(format!("{harness}/clusters/{id}")),
-            Some(Environment::read(&lease["environment"], None)),
+            Some(Environment::read(
+                &lease["environment"],
+                None,
+                self.real_aws,
+            )?),
+            self.real_aws,
         ))
     }
 }

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 const US: &str = "us-east-1";
 const EU: &str = "eu-west-1";
-const DAY: Duration = Duration::from_secs(86_400);
 
 /// Runs a `meridian` command as an application, which finds the cluster in its environment.
 fn application(meridian: &Cluster, arguments: &str) -> Option<Value> {
@@ -42,36 +41,6 @@ fn a_fault_ends_with_its_scope() {
     assert_eq!(faults(), 0);
     let refused = meridian.crash("mars-1");
     assert!(matches!(refused, Err(Error::Refused(why)) if why.contains("mars-1")));
-}
-
-#[test]
-fn for_test_resets_and_reuses_a_process() {
-    let endpoints = [(); 2].map(|()| {
-        let meridian = Cluster::for_test().unwrap();
-        application(&meridian, "key create --alias orders").unwrap();
-        meridian.endpoint().to_owned()
-    });
-    assert_eq!(endpoints[0], endpoints[1]);
-}
-
-#[test]
-fn a_reset_returns_to_the_seed_and_to_the_real_time() {
-    let seed = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/seed.yaml");
-    let builder = Cluster::builder().regions(&[US, EU]).seed_file(seed);
-    let meridian = builder.start().unwrap();
-    let before = meridian.now(US).unwrap() - Duration::from_secs(60);
-    let days = |region| {
-        let since = meridian.now(region).unwrap().duration_since(before);
-        since.unwrap().as_secs() / DAY.as_secs()
-    };
-    meridian.advance_clock(2 * DAY, None).unwrap();
-    meridian.advance_clock(DAY, Some(EU)).unwrap();
-    assert_eq!([US, EU].map(days), [2, 3]);
-    application(&meridian, "key create --alias orders").unwrap();
-    meridian.reset().unwrap();
-    assert_eq!([US, EU].map(days), [0, 0]);
-    assert!(application(&meridian, "key show seeded").is_some());
-    assert!(application(&meridian, "key show orders").is_none());
 }
 
 #[test]

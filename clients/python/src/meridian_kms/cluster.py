@@ -10,7 +10,7 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import TracebackType
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 import boto3
 from botocore.config import Config
@@ -44,7 +44,8 @@ class Fault:
 
     def heal(self) -> None:
         """Ends the fault. Does nothing if the fault has already ended."""
-        self._cluster.request("DELETE", f"/chaos/faults/{self.id}", accept=(200, 404))
+        path = f"/chaos/faults/{quote(self.id, safe='')}"
+        self._cluster.request("DELETE", path, accept=(200, 404))
 
     def __enter__(self) -> Fault:
         return self
@@ -72,7 +73,7 @@ class Cluster:
         if not endpoint:
             self._process = ClusterProcess(regions, Path(seed_file) if seed_file else None)
             endpoint, regions = self._process.endpoint, regions or self._process.regions
-        self.endpoint = endpoint
+        self.endpoint = endpoint.removesuffix("/")
         self.regions = tuple(regions or REGIONS)
         self._settings = AwsSettings(self.endpoint, self.regions[0])
         self._leased_variables: Variables | None = None
@@ -140,14 +141,14 @@ class Cluster:
         credentials. With `real_aws` only the KMS endpoint changes."""
         try:
             variables = self._leased_variables or self._settings.variables()
+            if real_aws:
+                variables = only_kms(variables)
         except ProgramNotFound as error:
             # A cluster that runs elsewhere needs no program here.
             if not real_aws:
                 warnings.warn(f"your real AWS credentials stay in effect: {error}", stacklevel=3)
             variables = dict.fromkeys(["AWS_ENDPOINT_URL_KMS", "MERIDIAN_ENDPOINT"], self.endpoint)
             variables["MERIDIAN_GRPC_TARGET"] = self.grpc_target
-        if real_aws:
-            variables = only_kms(variables)
         with overridden(variables):
             yield variables
 
@@ -243,7 +244,7 @@ class Cluster:
 
     def set_profile(self, name: str) -> None:
         """Sets the replication lag: `instant`, `aws-typical`, `aws-worst` or `adversarial`."""
-        self.request("PUT", f"/chaos/profile/{name}")
+        self.request("PUT", f"/chaos/profile/{quote(name, safe='')}")
 
     def heal(self) -> None:
         """Ends all faults."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import functools
 import os
-import re
 import tempfile
 from collections.abc import Iterator, Mapping, MutableMapping
 from contextlib import contextmanager
@@ -18,15 +17,16 @@ import botocore.hooks  # type: ignore[import-untyped]
 import botocore.loaders  # type: ignore[import-untyped]
 import botocore.session  # type: ignore[import-untyped]
 
-from meridian_kms.command import run_json
+from meridian_kms.command import MeridianError, run_json
 
 # Values of environment variables. None means unset.
 Variables = Mapping[str, "str | None"]
 
-_FOR_KMS = re.compile(
-    r"AWS_ENDPOINT_URL_KMS|AWS_IGNORE_CONFIGURED_ENDPOINT_URLS|AWS_USE_\w+_ENDPOINT"
-    r"|MERIDIAN_\w+|NO_PROXY|no_proxy"
-)
+
+class _Printed(dict[str, "str | None"]):
+    """Variables that remember the document of `meridian env` that they come from."""
+
+    document: Mapping[str, Any]
 
 
 @dataclass(eq=False)
@@ -67,12 +67,24 @@ def user_credentials() -> tuple[str | None, ...]:
 
 def variables_of(document: Mapping[str, Any]) -> Variables:
     """Reads the `set` and `unset` that `meridian env` prints."""
-    return {**dict.fromkeys(document["unset"]), **document["set"]}
+    variables = _Printed({**dict.fromkeys(document["unset"]), **document["set"]})
+    variables.document = document
+    return variables
 
 
 def only_kms(variables: Variables) -> Variables:
     """Those that take KMS calls to the cluster, without those that replace the user's account."""
-    return {name: value for name, value in variables.items() if _FOR_KMS.fullmatch(name)}
+    if isinstance(variables, _Printed):
+        if "real_aws" not in variables.document:
+            raise MeridianError("the real-AWS option needs a newer `meridian` program")
+        return variables_of(variables.document["real_aws"])
+    # The names are the same for every endpoint.
+    settings = AwsSettings("http://127.0.0.1", "us-east-1")
+    names = only_kms(settings.variables())
+    settings.remove_files()
+    return {
+        name: it for name, it in variables.items() if name in names or name.startswith("MERIDIAN_")
+    }
 
 
 class AwsSettings:

@@ -33,6 +33,7 @@ public final class Cluster implements AutoCloseable {
   private final Source source;
   private final Transport transport;
   private final AwsCredentials clientCredentials;
+  private final boolean realAws;
   private final Map<String, KmsClient> clients = new HashMap<>();
   private final Deque<Runnable> onClose = new ArrayDeque<>();
   private Variables variables;
@@ -44,6 +45,7 @@ public final class Cluster implements AutoCloseable {
     clientCredentials = given.orElse(AwsBasicCredentials.create("test", "test"));
     transport = new Transport(given.orElseGet(Cluster::credentialsOfEnvironment));
     source = Source.find(options.regions, options.seedFile, transport, reuse);
+    realAws = options.realAws;
     variables = source.variables();
   }
 
@@ -284,7 +286,7 @@ public final class Cluster implements AutoCloseable {
     if (variables == null) {
       variables = Variables.compute(source.endpoint(), regions().get(0), onClose::push);
     }
-    return variables.with(clientCredentials);
+    return realAws ? variables.onlyKms() : variables.with(clientCredentials);
   }
 
   /** The field of a fault that takes this name. */
@@ -308,6 +310,7 @@ public final class Cluster implements AutoCloseable {
     private List<String> regions = List.of();
     private Path seedFile;
     private AwsCredentials credentials;
+    private boolean realAws;
 
     private Builder() {}
 
@@ -332,6 +335,15 @@ public final class Cluster implements AutoCloseable {
         throw new IllegalArgumentException("credentials need an access key ID and its secret");
       }
       credentials = AwsBasicCredentials.create(accessKeyId, secretAccessKey);
+      return this;
+    }
+
+    /**
+     * Makes {@link Cluster#applyEnvironment} and {@link Cluster#setSystemProperties} keep your AWS
+     * credentials and configuration. Only KMS requests go to the cluster.
+     */
+    public Builder realAws() {
+      realAws = true;
       return this;
     }
 

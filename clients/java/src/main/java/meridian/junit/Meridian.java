@@ -32,4 +32,7 @@ public @interface Meridian {
 
   /** The secret of {@link #accessKeyId}. */
   String secretAccessKey() default "";
+
+  /** See {@link Cluster.Builder#realAws}. On a class, it applies to all of its tests. */
+  boolean realAws() default false;
 }

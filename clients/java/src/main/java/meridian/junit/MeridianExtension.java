@@ -66,6 +66,9 @@ public final class MeridianExtension
     if (!annotation.seedFile().isEmpty()) {
       builder.seedFile(Path.of(annotation.seedFile()));
     }
+    if (annotation.realAws()) {
+      builder.realAws();
+    }
     if (!annotation.accessKeyId().isEmpty() || !annotation.secretAccessKey().isEmpty()) {
       builder.credentials(annotation.accessKeyId(), annotation.secretAccessKey());
     }

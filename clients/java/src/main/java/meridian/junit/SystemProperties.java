@@ -35,7 +35,9 @@ final class SystemProperties {
     }
     // A null value clears the property.
     Map<String, String> values = new HashMap<>();
-    values.put("aws.sessionToken", null);
+    if (variables.unset().contains("AWS_SESSION_TOKEN")) {
+      values.put("aws.sessionToken", null);
+    }
     BY_VARIABLE.forEach((variable, property) -> {
       if (variables.set().containsKey(variable)) {
         values.put(property, variables.set().get(variable));

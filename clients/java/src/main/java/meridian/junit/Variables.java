@@ -1,5 +1,6 @@
 package meridian.junit;
 
+import com.google.gson.annotations.SerializedName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,14 +12,16 @@ import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 
 /** Changes to an environment, as {@code meridian env} prints them. */
-record Variables(Map<String, String> set, List<String> unset) {
+record Variables(
+    Map<String, String> set, List<String> unset, @SerializedName("real_aws") Variables realAws) {
 
   static Variables of(AwsCredentials credentials) {
     return new Variables(
         Map.of(
             "AWS_ACCESS_KEY_ID", credentials.accessKeyId(),
             "AWS_SECRET_ACCESS_KEY", credentials.secretAccessKey()),
-        List.of("AWS_SESSION_TOKEN"));
+        List.of("AWS_SESSION_TOKEN"),
+        null);
   }
 
   /** Runs {@code meridian env}, and passes the removal of its files to {@code onClose}. */
@@ -39,7 +42,14 @@ record Variables(Map<String, String> set, List<String> unset) {
   Variables with(AwsCredentials credentials) {
     Map<String, String> both = new HashMap<>(set);
     both.putAll(of(credentials).set());
-    return new Variables(both, unset);
+    return new Variables(both, unset, realAws);
+  }
+
+  Variables onlyKms() {
+    if (realAws == null) {
+      throw new MeridianException("the real-AWS option needs a newer `meridian` program");
+    }
+    return realAws;
   }
 
   void applyTo(ProcessBuilder command) {

@@ -46,6 +46,20 @@ class EnvironmentTest {
   }
 
   @Test
+  @Meridian(realAws = true)
+  void realAwsKeepsTheCredentialsInSystemProperties(Cluster meridian) {
+    System.setProperty("aws.sessionToken", "made-up");
+    try {
+      meridian.setSystemProperties();
+      assertEquals(meridian.endpoint().toString(), System.getProperty("aws.endpointUrlKms"));
+      assertEquals("made-up", System.getProperty("aws.sessionToken"));
+      assertNull(System.getProperty("aws.accessKeyId"));
+    } finally {
+      System.clearProperty("aws.sessionToken");
+    }
+  }
+
+  @Test
   void childProcessGetsTestCredentials(Cluster meridian) {
     ProcessBuilder command = new ProcessBuilder();
     Map<String, String> environment = command.environment();

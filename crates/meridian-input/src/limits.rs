@@ -34,6 +34,7 @@ pub const SCENARIO_FILE: FileLimit = FileLimit::new("a scenario", 32 * MIB);
 pub const SEED_FILE: FileLimit = FileLimit::new("a seed file", 32 * MIB);
 pub const CONFIGURATION_FILE: FileLimit = FileLimit::new("a configuration file", MIB);
 pub const HISTORY_FILE: FileLimit = FileLimit::new("a history", 4 * GIB);
+pub const SNAPSHOT_FILE: FileLimit = FileLimit::new("a snapshot", 4 * GIB);
 pub const TRAIL_FILE: FileLimit = FileLimit::new("a CloudTrail log file", GIB);
 pub const BASELINE_FILE: FileLimit = FileLimit::new("a baseline", 32 * MIB);
 pub const KEY_FILE: FileLimit = FileLimit::new("a key file", 64 * KIB);

@@ -12,12 +12,13 @@
 //! left out is an empty field. Each record is two fields, key and value.
 
 use std::fs::{File, OpenOptions};
-use std::io::Write as _;
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use meridian_crypto::{ClusterSecret, RootKey};
+use meridian_input::limits::SNAPSHOT_FILE;
 use meridian_kms::Region;
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
@@ -28,6 +29,9 @@ const FORMAT: &str = "meridian-snapshot-v";
 const VERSION: u32 = 1;
 const LENGTH_BYTES: usize = 8;
 const CHECKSUM_BYTES: usize = 32;
+/// Enough for the first line and the length.
+const HEADER_BYTES_MAX: usize = 40;
+const TRUNCATED: &str = "the file is truncated";
 const DAMAGED: &str = "the file is corrupt";
 
 impl Snapshot {
@@ -36,7 +40,7 @@ impl Snapshot {
     /// # Errors
     /// It cannot be read, is not a snapshot, is truncated or damaged, or has a later format.
     pub fn read(file: &Path) -> anyhow::Result<Snapshot> {
-        let read = || Snapshot::from_bytes(&Zeroizing::new(std::fs::read(file)?));
+        let read = || Snapshot::from_bytes(&read_file(file)?);
         read().with_context(|| format!("reading the snapshot {}", file.display()))
     }
 
@@ -114,9 +118,61 @@ impl Snapshot {
     }
 }
 
-/// The fields of a file whose version, length and checksum are right.
-fn checked_body(bytes: &[u8]) -> anyhow::Result<&[u8]> {
-    const TRUNCATED: &str = "the file is truncated";
+/// Checks the header before it reads or allocates anything else. The file may be a pipe.
+fn read_file(path: &Path) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+    let mut file = File::open(path)?;
+    let mut start = Zeroizing::new([0; HEADER_BYTES_MAX]);
+    let count = fill(&mut file, &mut *start)?;
+    let (length, _) = split_header(&start[..count])?;
+    let metadata = file.metadata()?;
+    if metadata.is_file() {
+        check_length(length, metadata.len())?;
+    }
+    check_limit(length)?;
+    // One more byte shows whether a pipe has too many.
+    let mut bytes = Zeroizing::new(vec![0; count.max(usize::try_from(length)?) + 1]);
+    bytes[..count].copy_from_slice(&start[..count]);
+    let count = count + fill(&mut file, &mut bytes[count..])?;
+    bytes.truncate(count);
+    Ok(bytes)
+}
+
+/// Reads until the buffer is full or the file ends, and returns the number of bytes.
+fn fill(file: &mut File, buffer: &mut [u8]) -> std::io::Result<usize> {
+    let mut count = 0;
+    while count < buffer.len() {
+        match file.read(&mut buffer[count..]) {
+            Ok(0) => break,
+            Ok(more) => count += more,
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(count)
+}
+
+fn check_limit(length: u64) -> anyhow::Result<()> {
+    ensure!(
+        length <= SNAPSHOT_FILE.bytes,
+        "it has {length} bytes, more than the limit of {SNAPSHOT_FILE} for a snapshot"
+    );
+    Ok(())
+}
+
+fn check_length(length: u64, actual: u64) -> anyhow::Result<()> {
+    ensure!(
+        actual >= length,
+        "{TRUNCATED}: it has {actual} of {length} bytes"
+    );
+    ensure!(
+        actual == length,
+        "{DAMAGED}: it has more than the {length} bytes that its header states"
+    );
+    Ok(())
+}
+
+/// The length that the header states, and what follows the header.
+fn split_header(bytes: &[u8]) -> anyhow::Result<(u64, &[u8])> {
     let Some(rest) = bytes.strip_prefix(FORMAT.as_bytes()) else {
         ensure!(!FORMAT.as_bytes().starts_with(bytes), TRUNCATED);
         bail!("not a Meridian snapshot file");
@@ -130,11 +186,13 @@ fn checked_body(bytes: &[u8]) -> anyhow::Result<&[u8]> {
          release that wrote it"
     );
     let (length, rest) = rest[end + 1..].split_first_chunk().context(TRUNCATED)?;
-    let (length, actual) = (u64::from_be_bytes(*length), bytes.len() as u64);
-    ensure!(
-        actual >= length,
-        "{TRUNCATED}: it has {actual} of {length} bytes"
-    );
+    Ok((u64::from_be_bytes(*length), rest))
+}
+
+/// The fields of a file whose version, length and checksum are right.
+fn checked_body(bytes: &[u8]) -> anyhow::Result<&[u8]> {
+    let (length, rest) = split_header(bytes)?;
+    check_length(length, bytes.len() as u64)?;
     let (body, checksum) = rest.split_last_chunk::<CHECKSUM_BYTES>().context(DAMAGED)?;
     let computed = Sha256::digest(&bytes[..bytes.len() - CHECKSUM_BYTES]);
     ensure!(
@@ -176,6 +234,7 @@ fn take_field<'a>(bytes: &mut &'a [u8]) -> anyhow::Result<&'a [u8]> {
 
 /// Writes a temporary file beside the target, and renames it.
 fn replace_file(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    check_limit(bytes.len() as u64)?;
     ensure!(!path.exists() || path.is_file(), "not a regular file");
     let temporary = path.with_added_extension(format!("{:08x}.tmp", rand::random::<u32>()));
     let mut options = OpenOptions::new();

@@ -154,6 +154,9 @@ impl BoundedTime {
             }
         }
         changes.retain(|change| !change.behind.is_empty());
+        if changes.is_empty() {
+            self.under_way.remove(&key);
+        }
     }
 
     fn bounded(&self, context: &mut PromiseContext<'_>) -> CheckResult {

@@ -22,7 +22,8 @@ pub struct Consistency {
     calls: BTreeMap<(usize, KeyRef), Vec<Interval<Action>>>,
     alive: BTreeSet<(usize, KeyRef)>,
     moment: u64,
-    /// The first moment of each time that something was seen at.
+    now_ms: i64,
+    /// For each time at which an interval ended, the first such moment.
     times: Vec<(i64, u64)>,
     /// Whether there are calls that were not checked yet.
     has_unchecked: bool,
@@ -44,9 +45,7 @@ impl Promise for Consistency {
         context: &mut PromiseContext<'_>,
     ) -> CheckResult {
         self.moment += 1;
-        if self.times.last().is_none_or(|(ms, _)| *ms < context.now_ms) {
-            self.times.push((context.now_ms, self.moment));
-        }
+        self.now_ms = context.now_ms;
         match seen {
             HistoryEvent::Invoke(call) if matters(call.operation) => {
                 let begins = call.as_of_ms.map(|ms| self.moment_at(ms));
@@ -93,17 +92,27 @@ impl Promise for Consistency {
         let schedule = key.days_until_deletion.map(|_| Action::Schedule);
         for action in disable.into_iter().chain(schedule) {
             self.moment += 1;
-            self.calls.entry(place).or_default().push(Interval {
-                action,
-                begins: self.moment,
-                ends: Ends::At(self.moment),
-            });
+            self.record(
+                place,
+                Interval {
+                    action,
+                    begins: self.moment,
+                    ends: Ends::At(self.moment),
+                },
+            );
         }
     }
 }
 
 impl Consistency {
-    /// The first moment that is not before this time.
+    fn record(&mut self, place: (usize, KeyRef), interval: Interval<Action>) {
+        if self.times.last().is_none_or(|(ms, _)| *ms < self.now_ms) {
+            self.times.push((self.now_ms, self.moment));
+        }
+        self.calls.entry(place).or_default().push(interval);
+    }
+
+    /// A moment that follows exactly the intervals that ended before this time.
     fn moment_at(&self, ms: i64) -> u64 {
         let index = self.times.partition_point(|(at_ms, _)| *at_ms < ms);
         self.times
@@ -119,12 +128,14 @@ impl Consistency {
     }
 
     fn begin(&mut self, place: (usize, KeyRef), description: &str) {
-        let calls = self.calls.entry(place).or_default();
-        calls.push(Interval {
-            action: Action::Begin(description.to_owned()),
-            begins: self.moment,
-            ends: Ends::At(self.moment),
-        });
+        self.record(
+            place,
+            Interval {
+                action: Action::Begin(description.to_owned()),
+                begins: self.moment,
+                ends: Ends::At(self.moment),
+            },
+        );
     }
 
     fn ended(
@@ -142,12 +153,14 @@ impl Consistency {
             return;
         };
         self.has_unchecked = true;
-        let calls = self.calls.entry((call.region, key)).or_default();
-        calls.push(Interval {
-            action,
-            begins,
-            ends,
-        });
+        self.record(
+            (call.region, key),
+            Interval {
+                action,
+                begins,
+                ends,
+            },
+        );
     }
 
     fn judge(&mut self, context: &mut PromiseContext<'_>) -> CheckResult {

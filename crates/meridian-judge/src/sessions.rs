@@ -11,8 +11,8 @@ use crate::history::HistoryEvent;
 use crate::key_snapshot::KeySnapshot;
 use crate::verdict::{CheckResult, Promise, PromiseContext};
 
-/// A client, a region, a node and a key.
-type Session = (usize, usize, usize, KeyRef);
+/// A client, a region and a node.
+type Session = (usize, usize, usize);
 
 /// Operations that use a key's current material and name it.
 const ENCRYPTING: [Operation; 3] = [
@@ -28,7 +28,7 @@ pub struct Sessions {
     /// The newest version that the session of a call under way had seen when it
     /// began: calls at the same time may end in any order.
     open: BTreeMap<u64, Option<Version>>,
-    last: BTreeMap<Session, Version>,
+    last: BTreeMap<KeyRef, BTreeMap<Session, Version>>,
 }
 
 impl Promise for Sessions {
@@ -53,8 +53,8 @@ impl Promise for Sessions {
             HistoryEvent::Invoke(call)
                 if ENCRYPTING.contains(&call.operation) && call.as_of_ms.is_none() =>
             {
-                let session = |key| (call.client, call.region, call.node, key);
-                let seen = call.key.and_then(|key| self.last.get(&session(key)));
+                let session = (call.client, call.region, call.node);
+                let seen = call.key.and_then(|key| self.last.get(&key)?.get(&session));
                 self.open.insert(call.call, seen.copied());
             }
             HistoryEvent::Ok(returned) => {
@@ -69,7 +69,7 @@ impl Promise for Sessions {
                     return Ok(());
                 };
                 context.checked(self.name());
-                let session = (call.client, call.region, call.node, key);
+                let session = (call.client, call.region, call.node);
                 if seen.is_some_and(|seen| version < seen) {
                     return Err(format!(
                         "client {} on node {} of {} saw the key revert to key material {material}",
@@ -79,14 +79,19 @@ impl Promise for Sessions {
                     )
                     .into());
                 }
-                let last = self.last.entry(session).or_insert(version);
+                let last = self
+                    .last
+                    .entry(key)
+                    .or_default()
+                    .entry(session)
+                    .or_insert(version);
                 *last = (*last).max(version);
             }
             HistoryEvent::Fail { call, .. } | HistoryEvent::Unknown { call, .. } => {
                 self.open.remove(call);
             }
             HistoryEvent::Gone { key, .. } => {
-                self.last.retain(|(.., it), _| it != key);
+                self.last.remove(key);
                 for (call, seen) in &mut self.open {
                     if context
                         .open

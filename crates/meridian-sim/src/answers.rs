@@ -5,7 +5,7 @@ use meridian_chaos::{Part, Staleness};
 use meridian_kms::{Operation, Request, Response};
 
 use crate::call::Call;
-use crate::client::{Client, FollowUp, Habit, PendingCall, ROUNDS};
+use crate::client::{FollowUp, Habit, PendingCall, ROUNDS};
 use crate::group::{Group, NODES};
 use crate::world::World;
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
@@ -13,7 +13,7 @@ use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 impl World {
     /// A client gives up waiting: the outcome is unknown.
     pub(crate) fn client_gives_up(&mut self, call: u64) {
-        let Some(client) = self.who_waits(call) else {
+        let Some(client) = self.clients.by_call.remove(&call) else {
             return;
         };
         self.log.note(self.now_ms, "unknown", &[call], || {
@@ -63,7 +63,7 @@ impl World {
         let Some(ended) = ended else {
             return;
         };
-        let Some(client) = self.who_waits(call) else {
+        let Some(client) = self.clients.by_call.remove(&call) else {
             return;
         };
         let Some(waiting) = self.clients.all[client].waiting.take() else {
@@ -104,8 +104,7 @@ impl World {
         }
         let known_keys = &self.clients.known_keys;
         let kept = known_keys.ciphertexts.len();
-        let mut known = known_keys.keys.iter();
-        let known = known.find(|known| Some(known.key) == waiting.planned.key);
+        let known = waiting.planned.key.and_then(|key| known_keys.get(&key));
         let it = &mut self.clients.all[client];
         it.follow_up = match waiting.planned.request.operation() {
             Operation::UpdateKeyDescription
@@ -192,7 +191,7 @@ impl World {
                 {
                     self.log.bytes(&blob);
                     let known_keys = &mut self.clients.known_keys;
-                    known_keys.encrypted(key, request.plaintext.as_deref(), blob);
+                    known_keys.encrypted(key, request.plaintext.as_deref(), blob, planned.reserved);
                 }
             }
             _ => {}
@@ -263,10 +262,5 @@ impl World {
         let disturbed = faults.any(|fault| fault.region() == Some(here));
         let group = &self.groups[region];
         (!disturbed && group.is_sound()).then_some(group.disturbances)
-    }
-
-    pub(crate) fn who_waits(&self, call: u64) -> Option<usize> {
-        let waits = |client: &Client| client.waiting.as_ref().is_some_and(|it| it.call == call);
-        self.clients.all.iter().position(waits)
     }
 }

@@ -64,6 +64,8 @@ pub(crate) struct PendingCall {
 pub struct Clients {
     pub(crate) seed: u64,
     pub(crate) all: Vec<Client>,
+    /// The client that waits for each call.
+    pub(crate) by_call: BTreeMap<u64, usize>,
     pub(crate) pauses: Dice,
     /// Operations that have begun.
     pub(crate) begun: usize,
@@ -100,6 +102,7 @@ impl Clients {
         Clients {
             seed,
             all,
+            by_call: BTreeMap::new(),
             begun: 0,
             operations,
             heal_at_last: true,
@@ -164,6 +167,7 @@ impl World {
         let patience_ms = self.clients.pauses.between(2_500, 9_000);
         self.after(patience_ms, Event::ClientTimeout(call));
         let disturbed = self.undisturbed(region);
+        self.clients.by_call.insert(call, client);
         self.clients.all[client].waiting = Some(PendingCall {
             disturbed,
             call,

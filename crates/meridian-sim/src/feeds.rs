@@ -56,7 +56,10 @@ impl World {
         loop {
             let group = &mut self.groups[region];
             let it = &mut group.nodes[node];
-            let view = it.own.as_ref().unwrap_or(&group.states[it.applied]);
+            let view = it
+                .own
+                .as_ref()
+                .unwrap_or_else(|| group.log.state(it.applied));
             let name = &self.names[peer];
             let (vault, entropy) = (&group.vault, &mut group.entropy);
             let way = (self.names[region].as_str(), name.as_str());

@@ -15,12 +15,20 @@ use meridian_kms::{Change, Entry, Region, RegionName, Timestamp};
 use crate::dice::{Dice, Stream};
 use crate::event::Origin;
 use crate::node::Node;
+use crate::raft_log::RaftLog;
 
 /// Nodes of each region.
 pub const NODES: usize = 3;
 
 /// Virtual time begins at 2026-01-01T00:00:00Z.
 pub const START: Timestamp = Timestamp(1_767_225_600_000);
+
+/// A follower hears of a commit within this time, in milliseconds.
+const FOLLOW_MS_MAX: i64 = 1_000;
+
+/// Entries that compaction keeps around those in use. It exceeds the distance between two snapshots,
+/// and how far a planted bug goes back.
+const COMPACTION_MARGIN: usize = 64;
 
 /// A proposal that has not been committed.
 pub struct Proposal {
@@ -42,9 +50,7 @@ pub struct Group {
     /// The randomness of its nodes.
     pub entropy: Dice,
     /// The agreed log.
-    pub log: Vec<Entry>,
-    /// The state after each length of the log.
-    pub states: Vec<Arc<Region>>,
+    pub log: RaftLog,
     /// When each entry was committed, in virtual milliseconds.
     pub committed_ms: Vec<i64>,
     pub nodes: Vec<Node>,
@@ -77,9 +83,8 @@ impl Group {
         Group {
             vault: Vault::new(name.as_str(), root, cluster),
             entropy,
-            log: Vec::new(),
+            log: RaftLog::new(Region::new(name.clone())),
             committed_ms: Vec::new(),
-            states: vec![Arc::new(Region::new(name.clone()))],
             nodes,
             leader: Some(0),
             term: 1,
@@ -94,15 +99,15 @@ impl Group {
 
     /// What the region has agreed on.
     pub fn agreed(&self) -> &Region {
-        self.states
-            .last()
-            .expect("there is a state without entries")
+        self.log.state(self.log.len())
     }
 
     /// What a node has applied.
     pub fn view(&self, node: usize) -> &Arc<Region> {
         let it = &self.nodes[node];
-        it.own.as_ref().unwrap_or(&self.states[it.applied])
+        it.own
+            .as_ref()
+            .unwrap_or_else(|| self.log.state(it.applied))
     }
 
     /// A view as a read at a node sees it: moved to the node's clock if something
@@ -199,12 +204,30 @@ impl Group {
     /// Goes back to the log as it was at this length.
     pub fn truncate(&mut self, length: usize) {
         self.log.truncate(length);
-        self.states.truncate(length + 1);
         self.committed_ms.truncate(length);
         for node in &mut self.nodes {
             node.applied = node.applied.min(length);
             node.stored = node.stored.min(length);
             node.snapshot = node.snapshot.min(length);
+        }
+    }
+
+    /// Frees the entries that no node needs, and that no restore to `oldest_restore_ms` or later needs.
+    pub fn compact(&mut self, oldest_restore_ms: i64) {
+        let before_ms = oldest_restore_ms.saturating_sub(FOLLOW_MS_MAX);
+        let index = self.committed_ms.partition_point(|ms| *ms < before_ms);
+        let in_use = self.nodes.iter().map(|node| {
+            let oldest = node.snapshot.min(node.past.oldest().unwrap_or(usize::MAX));
+            oldest.saturating_sub(COMPACTION_MARGIN)..=node.applied + COMPACTION_MARGIN
+        });
+        let in_use: Vec<_> = in_use.collect();
+        self.log
+            .compact(index.saturating_sub(COMPACTION_MARGIN), &in_use);
+        // States that share their memory are compared without reading every key.
+        for node in 0..NODES {
+            if self.nodes[node].own.is_some() && self.compare(node).is_ok() {
+                self.nodes[node].own = Some(self.log.state(self.nodes[node].applied).clone());
+            }
         }
     }
 
@@ -216,10 +239,11 @@ impl Group {
     pub fn replay(&mut self, node: usize, skips: bool) -> Result<(), String> {
         let it = &self.nodes[node];
         let (snapshot, applied) = (it.snapshot, it.applied);
-        let records = self.states[snapshot].records().into_iter();
+        let records = self.log.state(snapshot).records().into_iter();
         let mut region = Region::from_records(records).map_err(|error| error.to_string())?;
         let skipped = usize::from(skips && applied > snapshot);
-        for entry in &self.log[snapshot + skipped..applied] {
+        for index in snapshot + skipped + 1..=applied {
+            let entry = self.log.entry(index);
             let entry = Entry::decode(&entry.encode()).map_err(|error| error.to_string())?;
             region.apply(&entry);
         }
@@ -236,10 +260,14 @@ impl Group {
         if index <= it.applied {
             return Ok(());
         }
+        if !self.log.has_all_after(it.applied) {
+            // The node installs the leader's snapshot.
+            it.own = None;
+        }
         if let Some(own) = &mut it.own {
             let own = Arc::make_mut(own);
-            for entry in &self.log[it.applied..index] {
-                own.apply(entry);
+            for next in it.applied + 1..=index {
+                own.apply(self.log.entry(next));
             }
         }
         it.applied = index;
@@ -256,7 +284,7 @@ impl Group {
     pub fn compare(&self, node: usize) -> Result<(), String> {
         let it = &self.nodes[node];
         let Some(own) = &it.own else { return Ok(()) };
-        let agreed = &self.states[it.applied];
+        let agreed = self.log.state(it.applied);
         if own == agreed && own.next_deadline() == agreed.next_deadline() {
             return Ok(());
         }

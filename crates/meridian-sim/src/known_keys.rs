@@ -1,12 +1,24 @@
 //! The keys and ciphertexts that clients know of.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use meridian_crypto::MaterialId;
 use meridian_kms::{KeyRef, Request};
 use meridian_proto::v1::DecryptRequest;
 
 use crate::call::ACCOUNT;
+use crate::dice::Dice;
 use crate::planned_call::PlannedCall;
+
+/// The most keys that a client considers for one operation.
+const CANDIDATES: usize = 32;
+
+/// How many of the newest keys are in use, for each client.
+const KEYS_PER_CLIENT: usize = 4;
+
+/// How many ciphertexts of one plaintext and material are kept from a scenario's steps.
+const REPEATS_KEPT: u64 = 100;
 
 /// A key that some client has created.
 #[derive(Clone, Copy)]
@@ -30,13 +42,32 @@ pub(crate) struct KnownCiphertext {
 /// Everything that is kept.
 #[derive(Default)]
 pub(crate) struct KnownKeys {
-    pub(crate) keys: Vec<KnownKey>,
+    /// Oldest first.
+    keys: Vec<KnownKey>,
+    by_reference: BTreeMap<KeyRef, KnownKey>,
+    /// How often a scenario's steps have encrypted a plaintext with a material.
+    repeats: BTreeMap<(MaterialId, String), u64>,
     pub(crate) ciphertexts: Vec<KnownCiphertext>,
     /// A region was put back to an earlier state.
     pub(crate) was_put_back: bool,
 }
 
 impl KnownKeys {
+    /// The keys that the next operation chooses from. Clients move on to newer keys, so that an
+    /// operation costs the same, and conflicts with others as often, however long the run is.
+    pub(crate) fn candidates(&self, clients: usize, dice: &mut Dice) -> &[KnownKey] {
+        let count = CANDIDATES.max(clients * KEYS_PER_CLIENT);
+        let in_use = &self.keys[self.keys.len().saturating_sub(count)..];
+        match in_use.len().saturating_sub(CANDIDATES) {
+            0 => in_use,
+            spare => &in_use[dice.index(spare + 1)..][..CANDIDATES],
+        }
+    }
+
+    pub(crate) fn get(&self, key: &KeyRef) -> Option<&KnownKey> {
+        self.by_reference.get(key)
+    }
+
     /// CreateKey has answered with this key ID.
     pub(crate) fn key_created(&mut self, id: &str, planned: &PlannedCall) {
         let (Ok(account), Ok(id)) = (ACCOUNT.parse(), id.parse()) else {
@@ -46,17 +77,32 @@ impl KnownKeys {
             &planned.request,
             Request::CreateKey(request) if request.origin.as_deref() == Some("EXTERNAL")
         );
-        self.keys.push(KnownKey {
-            key: KeyRef { account, id },
-            external,
-        });
+        let key = KeyRef { account, id };
+        self.keys.push(KnownKey { key, external });
+        self.by_reference.insert(key, KnownKey { key, external });
     }
 
     /// Encrypt has answered.
-    pub(crate) fn encrypted(&mut self, key: KeyRef, text: Option<&[u8]>, blob: Bytes) {
+    pub(crate) fn encrypted(
+        &mut self,
+        key: KeyRef,
+        text: Option<&[u8]>,
+        blob: Bytes,
+        by_step: bool,
+    ) {
         let header = meridian_crypto::parse(&blob);
         let text = text.and_then(|text| String::from_utf8(text.to_vec()).ok());
         if let Some((header, text)) = header.zip(text) {
+            if by_step {
+                let repeats = self
+                    .repeats
+                    .entry((header.material_id, text.clone()))
+                    .or_default();
+                *repeats += 1;
+                if *repeats > REPEATS_KEPT {
+                    return;
+                }
+            }
             self.ciphertexts.push(KnownCiphertext {
                 key,
                 text,

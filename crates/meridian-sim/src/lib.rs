@@ -37,6 +37,7 @@ mod node;
 mod planned_call;
 mod planning;
 mod raft;
+mod raft_log;
 mod stage;
 mod ticker;
 mod views;

@@ -32,7 +32,7 @@ struct AppliedView<'a> {
 impl AppliedView<'_> {
     fn up_to(&self, applied: usize) -> Arc<Region> {
         let group = &self.world.groups[self.region];
-        group.at_clock(self.node, &group.states[applied], self.world.now_ms)
+        group.at_clock(self.node, group.log.state(applied), self.world.now_ms)
     }
 }
 

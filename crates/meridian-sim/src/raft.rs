@@ -1,7 +1,5 @@
 //! What happens inside a region's group: proposals, commits, and followers.
 
-use std::sync::Arc;
-
 use meridian_chaos::ProposalFate;
 use meridian_judge::ONE_STATE_PER_INDEX;
 use meridian_kms::{Change, CommitResult, Region};
@@ -107,14 +105,16 @@ impl World {
         let group = &mut self.groups[region];
         let mut after = Region::clone(group.agreed());
         let outcome = after.apply(&entry);
-        group.log.push(entry);
+        group.log.push(entry, after);
         group.committed_ms.push(self.now_ms);
-        group.states.push(Arc::new(after));
+        if group.log.needs_compaction() {
+            group.compact(self.now_ms - self.longest_restore_ms);
+        }
         let index = group.log.len();
         let number = index as u64;
         self.log
             .note(self.now_ms, "committed", &[region as u64, number], || {
-                let change = &self.groups[region].log[index - 1].change;
+                let change = &self.groups[region].log.entry(index).change;
                 format!(
                     "{} index {index}: {}",
                     self.names[region],
@@ -158,9 +158,9 @@ impl World {
                 effect,
             });
         }
-        if let [.., before, after] = self.groups[region].states.as_slice() {
-            self.judge.observe(now_ms, region, before, after);
-        }
+        let log = &self.groups[region].log;
+        let (before, after) = (log.state(log.len() - 1), log.state(log.len()));
+        self.judge.observe(now_ms, region, before, after);
     }
 
     /// A proposal's origin hears how it ended; nothing when that is unknown.

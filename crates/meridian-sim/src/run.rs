@@ -108,6 +108,9 @@ pub fn run(plan: &Plan) -> Report {
             .next()
             .is_none_or(|it| !plan.skip_faults.contains(&it))
     });
+    for (_, fault) in &timeline {
+        world.keep_log_for(&fault.effect);
+    }
     world.faults_begin(timeline);
     world.clients_begin();
     world.run();

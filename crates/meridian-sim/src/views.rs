@@ -34,6 +34,11 @@ impl Past {
         }
     }
 
+    /// The lowest log index that a read may still see.
+    pub(crate) fn oldest(&self) -> Option<usize> {
+        self.applied.front().map(|(_, applied)| *applied)
+    }
+
     fn forget_what_is_too_old(&mut self, now_ms: i64) {
         let at_ms = before(now_ms, self.lag_ms.unwrap_or_default());
         // The first one is the answer while the second is too young.

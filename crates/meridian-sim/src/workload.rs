@@ -68,7 +68,7 @@ impl World {
         let known: Vec<KnownKey> = self
             .clients
             .known_keys
-            .keys
+            .candidates(self.clients.all.len(), dice)
             .iter()
             .copied()
             .filter(|it| self.is_anywhere(&it.key))

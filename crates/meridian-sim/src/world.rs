@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use meridian_chaos::{Fault, Faults, Odds, Queue};
+use meridian_chaos::{Effect, Fault, Faults, Odds, Queue};
 use meridian_kms::{ROTATION_TAKES_MS, RegionName};
 
 use crate::call::Call;
@@ -67,6 +67,8 @@ pub struct World {
     pub(crate) finished: bool,
     /// When time alone has last changed something, in virtual milliseconds.
     pub(crate) last_due_ms: i64,
+    /// How far back a `put_back` fault of this run goes, at most.
+    pub(crate) longest_restore_ms: i64,
     next_id: u64,
 }
 
@@ -138,7 +140,16 @@ impl World {
             healed: false,
             finished: false,
             last_due_ms: 0,
+            longest_restore_ms: 0,
             next_id: 0,
+        }
+    }
+
+    /// Keeps as much of the logs as a later fault with this effect needs.
+    pub(crate) fn keep_log_for(&mut self, effect: &Effect) {
+        if let Effect::PutBack(by) = effect {
+            let by_ms = i64::try_from(by.by_ms).unwrap_or(i64::MAX);
+            self.longest_restore_ms = self.longest_restore_ms.max(by_ms);
         }
     }
 

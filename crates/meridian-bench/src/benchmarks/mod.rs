@@ -12,6 +12,7 @@ mod imported_rotation;
 mod json_wire;
 mod long_report;
 mod long_scenario;
+mod long_workload;
 pub mod memory;
 mod pending_rotation;
 mod policy_wildcards;
@@ -68,6 +69,8 @@ pub enum Benchmark {
     MillionCalls,
     /// A simulated scenario against one with a tenth of the steps
     LongScenario,
+    /// A simulated workload against one with a tenth of the requests
+    LongWorkload,
     /// `meridian simulate` on all cores against one thread
     Simulate,
     /// CPU time of a reset against that of a start
@@ -113,6 +116,7 @@ impl Benchmark {
             Benchmark::RefusedCalls => "`meridian test`: refused calls against answered ones",
             Benchmark::MillionCalls => "`meridian test`: memory of a long run",
             Benchmark::LongScenario => "A simulated scenario against one with a tenth of the steps",
+            Benchmark::LongWorkload => "A simulated workload against a tenth of the requests",
             Benchmark::Simulate => "`meridian simulate`: all cores against one thread",
             Benchmark::Reset => "Reset of an ephemeral cluster, three regions of three nodes",
             Benchmark::Seed => "`meridian up` with a seed file against a tenth of the keys",
@@ -146,6 +150,7 @@ impl Benchmark {
             Benchmark::RefusedCalls => test_run::refused(effort, report).await,
             Benchmark::MillionCalls => test_run::memory(effort, report).await,
             Benchmark::LongScenario => long_scenario::run(effort, report).await,
+            Benchmark::LongWorkload => long_workload::run(effort, report).await,
             Benchmark::Simulate => simulate::run(effort, report).await,
             Benchmark::Reset => reset::run(effort, report).await,
             Benchmark::Seed => seed::run(effort, report).await,

@@ -60,7 +60,7 @@ impl Leaders {
                 && let Some(blob) = response.ciphertext_blob
             {
                 let made = &mut self.ciphertexts.made;
-                made.encrypted(key.key, Some(TEXT.as_bytes()), blob);
+                made.encrypted(key.key, Some(TEXT.as_bytes()), blob, false);
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use meridian_judge::History;
-use meridian_scenario::{Ending, Performance, Scenario, ScenarioResult};
+use meridian_scenario::{Action, Ending, Performance, Scenario, ScenarioResult};
 
 use super::drawn::{self, PerformanceRecord};
 use super::fit::{self, Refusal};
@@ -114,6 +114,13 @@ fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
     // A scenario begins on a cluster that has run for a while.
     let nodes = world.groups.iter_mut().flat_map(|group| &mut group.nodes);
     nodes.for_each(|node| node.caught_up = true);
+    for step in &scenario.timeline {
+        if let Action::Fault { fault, .. } = &step.action
+            && let Some(effect) = &fault.effect
+        {
+            world.keep_log_for(effect);
+        }
+    }
     if !scenario.invariants.is_empty() {
         world.judge.look_only_at(&scenario.invariants);
         world.invariants.clone_from(&scenario.invariants);

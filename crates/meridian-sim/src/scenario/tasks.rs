@@ -57,9 +57,8 @@ impl World {
                 .iter()
                 .all(|(region, ms)| self.groups[*region].agreed().clock_offset_ms() >= *ms),
             Lasting::Workload => {
-                let idle = |client: &Client| client.waiting.is_none();
                 let clients = &self.clients;
-                clients.begun >= clients.operations && clients.all.iter().all(idle)
+                clients.begun >= clients.operations && clients.by_call.is_empty()
             }
         }
     }

@@ -31,7 +31,7 @@ pub fn read_any_seed(text: &str, placement: &Placement<'_>) -> Result<Seed, Seed
     let has = |name| root.get(name).is_some();
     match (has("Keys") || has("Aliases")) && !has("version") {
         true => convert(&root.read()?, placement),
-        false => seed::read_document(&root),
+        false => seed::read_document(&root, placement.account),
     }
 }
 
@@ -40,7 +40,7 @@ fn convert(file: &File, placement: &Placement<'_>) -> Result<Seed, SeedError> {
     let (mut keys, mut indexes) = (Vec::new(), BTreeMap::new());
     for (kind, entry) in file.keys.iter().flat_map(|it| &it.0) {
         let key = key::convert(*kind, entry, placement)?;
-        if *indexes.entry(key.id).or_insert(keys.len()) == keys.len() {
+        if *indexes.entry(key.id()).or_insert(keys.len()) == keys.len() {
             keys.push(key);
         }
         if keys.len() > KEYS {
@@ -61,6 +61,7 @@ fn convert(file: &File, placement: &Placement<'_>) -> Result<Seed, SeedError> {
         accounts: Vec::new(),
         cloud_hsm_clusters: BTreeSet::new(),
         keys,
+        default_account: placement.account,
     })
 }
 

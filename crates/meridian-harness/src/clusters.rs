@@ -13,6 +13,7 @@ use meridian_node::{
     CallInterceptor, ClusterSettings, Interception, RunningCluster, Snapshot, UpOptions, Verdict,
 };
 use meridian_scenario::Scenario;
+use meridian_scenario::seed::Seed;
 use serde::Deserialize;
 use tokio::sync::{Mutex, RwLock};
 
@@ -43,6 +44,7 @@ pub(crate) struct Member {
     /// Points an application at this cluster.
     pub env: AppEnv,
     pub history: PathBuf,
+    pub seed: Option<Arc<Seed>>,
     request: LeaseRequest,
     /// Empty once the cluster has stopped.
     running: RwLock<Option<RunningCluster>>,
@@ -203,8 +205,8 @@ impl Launcher {
             true => AppEnv::with_real_aws(&endpoint),
             false => AppEnv::isolated(&endpoint, &directory)?,
         };
-        if let Some(seed) = seed {
-            env.add_seeded_keys(&seed);
+        if let Some(seed) = &seed {
+            env.add_seeded_keys(seed);
         }
         let proxy = match self.app.as_aws {
             true => Some(AwsProxy::start(&endpoint, &[], self.on_event.clone()).await?),
@@ -234,6 +236,7 @@ impl Launcher {
             regions: regions.map(|it| it.name.to_string()).collect(),
             env,
             history,
+            seed: seed.map(Arc::new),
             request,
             running: RwLock::new(Some(cluster)),
             _proxy: proxy,

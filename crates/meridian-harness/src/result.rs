@@ -160,7 +160,7 @@ pub fn step_cases(outcome: &ScenarioResult) -> Vec<Case> {
     let judged = outcome.steps.iter().filter(|step| step.met.is_some());
     let steps = judged.map(|step| Case {
         name: format!("step {}", step.step),
-        failure: (step.met == Some(false)).then(|| step.ending.words()),
+        failure: (step.met == Some(false)).then(|| step.failure()),
     });
     steps.collect()
 }

@@ -27,6 +27,7 @@ use crate::control::Control;
 use crate::event::Event;
 use crate::plan::Plan;
 use call_triggers::TriggeringCall;
+use watching::KeyWatcher;
 
 /// What happened on the timeline.
 pub(crate) struct TimelineResult {
@@ -50,9 +51,7 @@ pub(crate) struct Timeline<'a> {
     schedule: Performance,
     clock: Instant,
     tasks: JoinSet<(u64, Ending)>,
-    /// Follow the state of the scenario's keys.
-    watchers: JoinSet<()>,
-    watched_keys: BTreeSet<String>,
+    keys: KeyWatcher,
     held_calls: Vec<HeldCall>,
     /// By the name of the step.
     triggers: BTreeMap<String, TriggeringCall>,
@@ -81,8 +80,7 @@ impl<'a> Timeline<'a> {
             schedule: Performance::new(plan.scenario.clone()),
             clock: Instant::now(),
             tasks: JoinSet::new(),
-            watchers: JoinSet::new(),
-            watched_keys: BTreeSet::new(),
+            keys: KeyWatcher::new(&plan.scenario),
             held_calls: Vec::new(),
             triggers: BTreeMap::new(),
             pending_app: None,
@@ -114,7 +112,7 @@ impl<'a> Timeline<'a> {
         drop(held);
         self.held_calls.clear();
         self.tasks.shutdown().await;
-        self.watchers.shutdown().await;
+        self.keys.stop().await;
         if let Some(stop) = self.stop_app.take() {
             // The application may have ended already.
             let _ = stop.send(reason);
@@ -146,12 +144,13 @@ impl<'a> Timeline<'a> {
         &mut self,
         held: &mut mpsc::UnboundedReceiver<HeldCall>,
     ) -> anyhow::Result<()> {
+        self.bind_seeded_keys().await?;
         let mut changes = self.context.state.changes();
         loop {
-            self.watch_new_keys();
             changes.mark_unchanged();
             let was_in_setup = self.schedule.zero_ms().is_none();
-            let due = self.schedule.due(self.now_ms(), &self.context.state.view());
+            let now_ms = self.now_ms();
+            let due = self.keys.due(&self.context, &mut self.schedule, now_ms);
             if let Some(clusters) = self.clusters.filter(|_| was_in_setup) {
                 // Creating the initial keys does not count against the quotas.
                 let is_in_setup = self.schedule.zero_ms().is_none();
@@ -170,6 +169,7 @@ impl<'a> Timeline<'a> {
             }
             let next_ms = self.schedule.next_time().unwrap_or_default();
             let next = self.clock + Duration::from_millis(next_ms.max(0).unsigned_abs());
+            let next = next.min(Instant::now() + KeyWatcher::interval(&self.schedule));
             tokio::select! {
                 Some(ended) = self.tasks.join_next() => {
                     let (id, ending) = ended?;
@@ -256,14 +256,14 @@ impl<'a> Timeline<'a> {
         Ok(())
     }
 
-    fn watch_new_keys(&mut self) {
-        let TaskContext { state, regions, .. } = &self.context;
-        for (name, key) in state.bindings().keys() {
-            if self.watched_keys.insert(name.to_owned()) {
-                let id = key.id.to_string();
-                watching::follow(state, name, &id, regions, &mut self.watchers);
-            }
+    async fn bind_seeded_keys(&mut self) -> anyhow::Result<()> {
+        if let Some(clusters) = self.clusters
+            && let Some(seed) = &clusters.members().await[0].seed
+        {
+            self.keys.add_regions_of(seed);
+            self.context.state.add_seed(seed.clone())?;
         }
+        Ok(())
     }
 
     fn now_ms(&self) -> i64 {

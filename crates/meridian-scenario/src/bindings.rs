@@ -1,24 +1,40 @@
 //! What the names of a scenario stand for, as its calls are answered: keys, materials,
 //! ciphertexts and grants.
 
-use std::collections::BTreeMap;
+mod seeded;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use meridian_crypto::MaterialId;
-use meridian_kms::{KeyId, KeyRef, Response};
+use meridian_kms::{AccountId, KeyId, KeyRef, Response};
 use meridian_proto::v1::fault::At;
 use meridian_proto::v1::{self, KeyMetadata};
+use zeroize::Zeroizing;
 
 use crate::answer::Answer;
-use crate::call::{Call, KeyName};
+use crate::call::Call;
+use crate::key_name::KeyName;
+use crate::request::material;
+use seeded::SeededKeys;
 
 /// See the module.
 #[derive(Clone, Default)]
 pub struct Bindings {
     keys: BTreeMap<String, KeyRef>,
-    /// Names of keys.
-    aliases: BTreeMap<String, String>,
-    materials: BTreeMap<MaterialId, (KeyRef, u64)>,
+    by_id: BTreeMap<KeyId, KeyRef>,
+    /// The aliases that steps have assigned.
+    aliases: BTreeMap<String, KeyRef>,
+    material_numbers: BTreeMap<MaterialId, u64>,
+    material_ids: BTreeMap<(KeyRef, u64), MaterialId>,
+    seeded: Option<Arc<SeededKeys>>,
+    /// The accounts that files give as owners. Steps call as the owner of their key.
+    owners: BTreeSet<AccountId>,
+    /// The names that were bound since the view was last updated.
+    pub(crate) new_names: Vec<String>,
+    /// The keys with a material that got its number since then.
+    pub(crate) renumbered: BTreeSet<KeyRef>,
     ciphertexts: BTreeMap<String, (KeyRef, Bytes)>,
     grant_tokens: BTreeMap<String, String>,
 }
@@ -32,26 +48,18 @@ impl Bindings {
     /// Keeps what an answer defines, and gives what it says.
     pub fn answered(&mut self, call: &Call, response: &Response) -> Answer {
         let key = call.key().and_then(|name| self.key(name));
+        if let Some((alias, key)) = call.assigned_alias().zip(key) {
+            self.aliases.insert(alias.to_owned(), key);
+        }
+        if let Call::Initial(key, _) = call {
+            self.owners.extend(key.owner());
+        }
         match (call, response) {
-            (Call::Create { key, .. }, Response::CreateKey(response)) => {
-                if let Some(created) = response.key_metadata.as_deref().and_then(reference) {
-                    self.keys.insert(key.clone(), created);
+            (_, Response::CreateKey(response)) => {
+                let created = response.key_metadata.as_deref().and_then(reference);
+                if let Some((name, key)) = call.creates().zip(created) {
+                    self.add_key(Some(name), key);
                 }
-            }
-            (Call::CreateAlias { alias, key }, _) => {
-                self.aliases.insert(alias.clone(), key.clone());
-            }
-            (
-                Call::Other {
-                    key: Some(key),
-                    input,
-                    ..
-                },
-                _,
-            ) => {
-                let alias = input.get("AliasName").and_then(|it| it.as_str());
-                self.aliases
-                    .extend(alias.map(|it| (it.to_owned(), key.clone())));
             }
             (Call::Import { material, .. }, Response::ImportKeyMaterial(response)) => {
                 let id = response.key_material_id.as_deref();
@@ -64,6 +72,11 @@ impl Bindings {
                 self.grant_tokens.insert(grant.clone(), token);
             }
             (Call::Encrypt { ciphertext, .. }, Response::Encrypt(response)) => {
+                let key = response
+                    .key_id
+                    .as_deref()
+                    .and_then(|arn| self.key(arn))
+                    .or(key);
                 if let Some(made) = key.zip(response.ciphertext_blob.clone()) {
                     self.ciphertexts.insert(ciphertext.clone(), made);
                 }
@@ -88,7 +101,45 @@ impl Bindings {
 
     /// The material of this ID is what the scenario calls by this number.
     pub fn add_material(&mut self, key: KeyRef, id: MaterialId, number: u64) {
-        self.materials.insert(id, (key, number));
+        self.material_numbers.insert(id, number);
+        self.material_ids.insert((key, number), id);
+        self.renumbered.insert(key);
+    }
+
+    pub(crate) fn add_key(&mut self, name: Option<&str>, key: KeyRef) {
+        self.by_id.insert(key.id, key);
+        if let Some(name) = name {
+            self.keys.insert(name.to_owned(), key);
+            self.new_names.push(name.to_owned());
+        }
+    }
+
+    /// The bytes that a number stands for: those of the seed file, or else fixed ones.
+    pub fn material(&self, key: &str, number: u64) -> Zeroizing<Vec<u8>> {
+        let seeded = self.seeded_material(key, number);
+        seeded.unwrap_or_else(|| Zeroizing::new(material(number).to_vec()))
+    }
+
+    /// The account that owns the key of a call, if a file gives it.
+    pub fn owner(&self, call: &Call, region: &str) -> Option<AccountId> {
+        let key = match call {
+            Call::Initial(key, _) => return key.owner(),
+            Call::Create { .. } => return None,
+            Call::Decrypt { ciphertext, .. } => self.ciphertexts.get(ciphertext)?.0,
+            _ => self.key_in(call.key()?, region)?,
+        };
+        self.owners.get(&key.account).copied()
+    }
+
+    /// Like [`Bindings::key`], and also for the aliases that a seed file creates.
+    pub fn key_in(&self, name: &str, region: &str) -> Option<KeyRef> {
+        self.key(name)
+            .or_else(|| self.seeded.as_ref()?.alias(KeyName::of(name), region))
+    }
+
+    pub(crate) fn created_key(&self, name: &str) -> Result<KeyRef, String> {
+        self.key(name)
+            .ok_or_else(|| format!("key {name} has not been created"))
     }
 
     /// All keys by name.
@@ -98,17 +149,24 @@ impl Bindings {
 
     /// The key that a call names, if it has been created.
     pub fn key(&self, name: &str) -> Option<KeyRef> {
-        let name = match KeyName::of(name) {
-            KeyName::Id(key) | KeyName::Arn { key, .. } => key,
-            KeyName::Alias(alias) => self.aliases.get(alias)?,
-        };
-        self.keys.get(name).copied()
+        let parts = KeyName::of(name);
+        if parts.is_alias() {
+            let key = self.aliases.get(parts.name).copied();
+            return key.filter(|key| parts.account.is_none_or(|it| it == key.account));
+        }
+        match parts.account {
+            Some(account) => parts.id().map(|id| KeyRef { account, id }),
+            None => self
+                .keys
+                .get(parts.name)
+                .or_else(|| self.by_id.get(&parts.id()?))
+                .copied(),
+        }
     }
 
     /// The number of a material, by its ID.
     pub fn number_of(&self, id: &str) -> Option<u64> {
-        let (_, number) = self.materials.get(&id.parse().ok()?)?;
-        Some(*number)
+        self.material_numbers.get(&id.parse().ok()?).copied()
     }
 
     /// A ciphertext, and the key that made it.
@@ -126,26 +184,23 @@ impl Bindings {
     }
 
     pub(crate) fn material_id(&self, key: &str, wanted: u64) -> Result<MaterialId, String> {
-        let place = self.key(key).map(|key| (key, wanted));
-        let mut materials = self.materials.iter();
-        let found = materials.find(|(_, known)| Some(**known) == place);
-        let found = found.map(|(id, _)| *id);
+        let found = self
+            .key(key)
+            .and_then(|key| self.material_ids.get(&(key, wanted)).copied());
         found.ok_or_else(|| format!("material {wanted} of {key} has not been imported"))
     }
 
     /// What is sent for the name of a key.
     pub(crate) fn key_id(&self, name: &str) -> Result<String, String> {
-        let known = |key: &str| {
-            let found = self.keys.get(key);
-            found.ok_or_else(|| format!("key {key} has not been created"))
-        };
-        Ok(match KeyName::of(name) {
-            KeyName::Alias(alias) => alias.to_owned(),
-            KeyName::Id(key) => known(key)?.id.to_string(),
-            KeyName::Arn { key, region } => {
-                let region = region.parse().map_err(|_| "invalid region in KEY@REGION")?;
-                known(key)?.arn(&region)
-            }
+        let parts = KeyName::of(name);
+        let is_id = name.parse::<KeyId>().is_ok() && !self.keys.contains_key(name);
+        if is_id || parts.is_alias() || parts.account.is_some() {
+            return Ok(name.to_owned());
+        }
+        let key = self.created_key(parts.name)?;
+        Ok(match parts.region {
+            None => key.id.to_string(),
+            Some(region) => key.arn(&region.parse().map_err(|_| "invalid region in KEY@REGION")?),
         })
     }
 }
@@ -162,7 +217,7 @@ mod tests {
     use meridian_proto::v1::CreateKeyResponse;
 
     use super::*;
-    use crate::scenario::Origin;
+    use crate::Origin;
 
     #[test]
     fn a_key_is_named_by_its_id_its_arn_or_an_alias() {

@@ -1,16 +1,18 @@
-//! What clients of a scenario can call. A key is named by what the scenario
-//! calls it (`orders`, sent as its key ID), by its ARN in a region
-//! (`orders@eu-west-1`), or by an alias (`alias/orders`).
+//! What clients of a scenario can call.
 
-use schemars::JsonSchema;
+use std::sync::Arc;
+
+use meridian_kms::RegionName;
+use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
-use crate::scenario::{Origin, yes};
+use crate::key::InitialKey;
+use crate::origin::Origin;
+use crate::scenario::yes;
 use crate::span::Span;
 
-/// A KMS call. `key` is the name of a key (`orders`, sent as its key ID), its ARN in a region
-/// (`orders@eu-west-1`), or an alias (`alias/orders`).
+/// A KMS call. `key` is a name, an alias, a key ID or an ARN.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Call {
@@ -164,6 +166,18 @@ pub enum Call {
         #[serde(default)]
         input: Map<String, Value>,
     },
+    /// A request that is made from the definition of an initial key.
+    #[serde(skip)]
+    Initial(Arc<InitialKey>, InitialRequest),
+}
+
+/// The requests of [`Call::Initial`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum InitialRequest {
+    Create,
+    Replicate(RegionName),
+    /// The grant at this index.
+    Grant(usize),
 }
 
 fn seven() -> i32 {
@@ -173,11 +187,24 @@ fn seven() -> i32 {
 /// The `ImportType` of ImportKeyMaterial.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(transform = add_aws_names)]
 pub enum ImportType {
-    /// `NEW_KEY_MATERIAL`: key material that the key does not have yet.
+    /// Key material that the key does not have yet.
+    #[serde(alias = "NEW_KEY_MATERIAL")]
     New,
-    /// `EXISTING_KEY_MATERIAL`: key material that the key already lists, such as in a replica key.
+    /// Key material that the key already lists, such as in a replica key.
+    #[serde(alias = "EXISTING_KEY_MATERIAL")]
     Existing,
+}
+
+fn add_aws_names(schema: &mut Schema) {
+    if let Some(Value::Array(variants)) = schema.get_mut("oneOf") {
+        for (it, short) in [(ImportType::New, "new"), (ImportType::Existing, "existing")] {
+            let description = format!("The same as `{short}`.");
+            variants
+                .push(json!({"const": it.name(), "description": description, "type": "string"}));
+        }
+    }
 }
 
 impl ImportType {
@@ -212,16 +239,67 @@ impl Call {
             | Call::Grant { key, .. }
             | Call::Describe { key } => Some(key),
             Call::Decrypt { key, .. } | Call::Other { key, .. } => key.as_deref(),
+            Call::Initial(key, _) => Some(key.name()),
+        }
+    }
+
+    /// The name of the key that it creates.
+    pub fn creates(&self) -> Option<&str> {
+        let creates = matches!(
+            self,
+            Call::Create { .. } | Call::Initial(_, InitialRequest::Create)
+        );
+        self.key().filter(|_| creates)
+    }
+
+    /// The alias that it points to its key.
+    pub(crate) fn assigned_alias(&self) -> Option<&str> {
+        match self {
+            Call::CreateAlias { alias, .. } => Some(alias),
+            Call::Other {
+                key: Some(_),
+                input,
+                ..
+            } => input.get("AliasName")?.as_str(),
+            _ => None,
+        }
+    }
+
+    /// The key of an operation for which KMS accepts no alias. `other` is always sent as written.
+    pub(crate) fn key_without_alias(&mut self) -> Option<&mut String> {
+        match self {
+            Call::CreateAlias { key, .. }
+            | Call::Replicate { key, .. }
+            | Call::Move { key, .. }
+            | Call::Import { key, .. }
+            | Call::DeleteMaterial { key, .. }
+            | Call::Schedule { key, .. }
+            | Call::Grant { key, .. }
+            | Call::Rotate { key }
+            | Call::EnableRotation { key }
+            | Call::DisableRotation { key }
+            | Call::Enable { key }
+            | Call::Disable { key }
+            | Call::Cancel { key } => Some(key),
+            Call::Create { .. }
+            | Call::DeleteAlias { .. }
+            | Call::Encrypt { .. }
+            | Call::Decrypt { .. }
+            | Call::Describe { .. }
+            | Call::Other { .. }
+            | Call::Initial(..) => None,
         }
     }
 
     /// AWS's name of the operation.
     pub fn operation(&self) -> &str {
         match self {
-            Call::Create { .. } => "CreateKey",
+            Call::Create { .. } | Call::Initial(_, InitialRequest::Create) => "CreateKey",
             Call::CreateAlias { .. } => "CreateAlias",
             Call::DeleteAlias { .. } => "DeleteAlias",
-            Call::Replicate { .. } => "ReplicateKey",
+            Call::Replicate { .. } | Call::Initial(_, InitialRequest::Replicate(_)) => {
+                "ReplicateKey"
+            }
             Call::Move { .. } => "UpdatePrimaryRegion",
             Call::Import { .. } => "ImportKeyMaterial",
             Call::DeleteMaterial { .. } => "DeleteImportedKeyMaterial",
@@ -233,7 +311,7 @@ impl Call {
             Call::Schedule { .. } => "ScheduleKeyDeletion",
             Call::Cancel { .. } => "CancelKeyDeletion",
             Call::Encrypt { .. } => "Encrypt",
-            Call::Grant { .. } => "CreateGrant",
+            Call::Grant { .. } | Call::Initial(_, InitialRequest::Grant(_)) => "CreateGrant",
             Call::Decrypt { .. } => "Decrypt",
             Call::Describe { .. } => "DescribeKey",
             Call::Other { operation, .. } => operation,
@@ -269,34 +347,8 @@ impl Call {
                 key: Some(key),
             } => format!("ciphertext \"{ciphertext}\" with key {key}"),
             Call::Decrypt { ciphertext, .. } => format!("ciphertext \"{ciphertext}\""),
+            Call::Initial(key, InitialRequest::Replicate(to)) => format!("{} to {to}", key.name()),
             _ => self.key().unwrap_or_default().to_owned(),
-        }
-    }
-}
-
-/// How a call names a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyName<'a> {
-    /// By its key ID.
-    Id(&'a str),
-    /// By its ARN in a region.
-    Arn {
-        /// What the scenario calls it.
-        key: &'a str,
-        /// The region in the ARN.
-        region: &'a str,
-    },
-    /// By an alias.
-    Alias(&'a str),
-}
-
-impl KeyName<'_> {
-    /// Reads one.
-    pub fn of(text: &str) -> KeyName<'_> {
-        match text.split_once('@') {
-            _ if text.starts_with("alias/") => KeyName::Alias(text),
-            Some((key, region)) => KeyName::Arn { key, region },
-            None => KeyName::Id(text),
         }
     }
 }

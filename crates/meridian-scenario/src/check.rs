@@ -3,13 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use meridian_iam::PolicyDocument;
 use meridian_input::limits::{CLIENTS, OPERATIONS, REGIONS};
 use meridian_kms::RegionName;
 
 use crate::import::takes_32_bytes;
 use crate::key_rules::{check_alias, check_spec_and_usage, key_variable};
 use crate::names::Names;
-use crate::scenario::{ExpectedVerdict, Origin, Scenario};
+use crate::scenario::{ExpectedVerdict, Scenario};
+use crate::seed::Seed;
 
 mod requests;
 mod steps;
@@ -21,7 +23,11 @@ pub(crate) type MistakeAt = (Vec<String>, String);
 
 /// Everything that is wrong with the meaning of a scenario. These words may be
 /// names that parts define which could not be read.
-pub(crate) fn mistakes(scenario: &Scenario, words: &BTreeSet<String>) -> Vec<MistakeAt> {
+pub(crate) fn mistakes(
+    scenario: &Scenario,
+    seed: Option<&Seed>,
+    words: &BTreeSet<String>,
+) -> Vec<MistakeAt> {
     let mut check = Check {
         scenario,
         names: Names::of(scenario),
@@ -30,9 +36,12 @@ pub(crate) fn mistakes(scenario: &Scenario, words: &BTreeSet<String>) -> Vec<Mis
         path: Vec::new(),
     };
     check.names.allow(words);
+    let seeded = seed.iter().flat_map(|it| &it.keys);
+    let seeded: BTreeSet<&str> = seeded.filter_map(|key| key.name.as_deref()).collect();
+    check.names.keys.extend(&seeded);
     check.whole();
     check.limits();
-    check.keys();
+    check.keys(&seeded);
     check.key_variables();
     check.timing();
     check.tests();
@@ -147,7 +156,7 @@ impl<'a> Check<'a> {
         }
         let mut names = BTreeMap::new();
         for (index, key) in self.scenario.keys.iter().enumerate() {
-            let (name, variable) = (&key.name, key_variable(&key.name));
+            let (name, variable) = (key.name(), key_variable(key.name()));
             if let Some(other) = names
                 .insert(variable.clone(), name)
                 .filter(|it| *it != name)
@@ -185,18 +194,45 @@ impl<'a> Check<'a> {
         }
     }
 
-    fn keys(&mut self) {
+    fn keys(&mut self, seeded: &BTreeSet<&str>) {
         let (mut before, mut aliases) = (BTreeSet::new(), BTreeSet::new());
         for (index, key) in self.scenario.keys.iter().enumerate() {
             self.path = vec!["keys".into(), index.to_string()];
-            if !before.insert(&key.name) || key.name.contains(['@', '/']) {
-                let what = format!("key name {:?} must be unique, without @ or /", key.name);
-                self.wrong(&["name"], what);
+            for (field, what) in key.mistakes() {
+                self.wrong(&[field], what);
             }
-            self.unless_ok(&["region"], self.names.region(&key.region));
+            // Only a seed file may have a policy that AWS would reject.
+            let policy = key
+                .policy_text()
+                .filter(|it| PolicyDocument::parse(it).is_ok());
+            if let Some(Err(error)) = policy.map(|it| PolicyDocument::validate(&it)) {
+                self.wrong(&["policy"], error.to_string());
+            }
+            let name = key.name();
+            if key.name.is_some() && !before.insert(name) {
+                self.wrong(&["name"], format!("key name {name:?} must be unique"));
+            }
+            if seeded.contains(name) {
+                self.wrong(
+                    &["name"],
+                    format!("the seed file also has a key named {name:?}"),
+                );
+            }
+            for (field, is_set) in [
+                ("id", key.id.is_some()),
+                ("shared_with", !key.shared_with.is_empty()),
+            ] {
+                if is_set {
+                    self.wrong(
+                        &[field],
+                        format!("no KMS request can set `{field}`; move this key to a seed file"),
+                    );
+                }
+            }
+            self.unless_ok(&["region"], self.names.region(key.region.as_str()));
             let (spec, usage) = (key.spec.as_deref(), key.usage.as_deref());
             self.unless_ok(&["spec"], check_spec_and_usage(spec, usage));
-            let regions: BTreeSet<_> = key.replicas.iter().chain([&key.region]).collect();
+            let regions: BTreeSet<_> = key.regions().map(RegionName::as_str).collect();
             for (index, alias) in key.aliases.iter().enumerate() {
                 let at = ["aliases", &index.to_string()];
                 self.unless_ok(&at, check_alias(alias));
@@ -205,25 +241,12 @@ impl<'a> Check<'a> {
                     self.wrong(&at, format!("duplicate alias {alias} in {region}"));
                 }
             }
-            let mut replicas = BTreeSet::new();
             for (index, replica) in key.replicas.iter().enumerate() {
                 let at = ["replicas", &index.to_string()];
-                self.unless_ok(&at, self.names.region(replica));
-                if !replicas.insert(replica) {
-                    self.wrong(&at, format!("{replica} is listed twice"));
-                }
-                if *replica == key.region {
-                    self.wrong(&at, "a replica cannot be in the primary key's region");
-                }
+                self.unless_ok(&at, self.names.region(replica.as_str()));
             }
-            if !key.replicas.is_empty() && !key.multi_region {
-                self.wrong(
-                    &["multi_region"],
-                    "`replicas` requires `multi_region: true`",
-                );
-            }
-            if key.origin == Origin::Generated && !key.materials.is_empty() {
-                let what = "`materials` requires `origin: external`";
+            if !key.is_external() && !key.materials.is_empty() {
+                let what = "`materials` requires `origin: EXTERNAL`";
                 self.wrong(&["materials"], what);
             }
             if !key.materials.is_empty() && !takes_32_bytes(key.spec.as_deref()) {

@@ -7,14 +7,16 @@ use serde::Deserialize;
 
 use crate::view::{KeyView, View};
 
+pub(crate) const CONTRADICTORY: &str = "`absent` can be combined only with `key` and `in`";
+
 /// A condition on a key. Every field that is set must match, in each of the regions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Condition {
-    /// The name of the key.
+    /// The name, alias, ID or ARN of the key.
     pub key: String,
-    /// The regions to check, all of which must have the key. Default: the regions that have it, at
-    /// least one.
+    /// The regions to check, all of which must have the key. Default: the region of an ARN, or else
+    /// the regions that have the key, at least one.
     #[serde(default, rename = "in")]
     pub regions: Vec<String>,
     /// The key state, such as `Enabled` or `PendingImport`.
@@ -68,8 +70,71 @@ impl Condition {
         let Some(here) = here.filter(|here| !here.is_empty()) else {
             return false;
         };
-        let converged = self.converged.is_none_or(|it| it == agree(&here));
+        // A new replica has to arrive before the regions are in sync.
+        let mut members = here.iter().flat_map(|key| &key.members);
+        let is_complete = !self.regions.is_empty() || members.all(|it| everywhere.contains_key(it));
+        let converged = self
+            .converged
+            .is_none_or(|it| it == (is_complete && agree(&here)));
         converged && here.iter().all(|key| self.holds_of(key))
+    }
+
+    /// Whether it expects properties of a key that it also expects to be absent.
+    pub(crate) fn is_contradictory(&self) -> bool {
+        self.absent
+            && *self
+                != Condition {
+                    absent: true,
+                    ..Condition::of(&self.key, &self.regions)
+                }
+    }
+
+    /// The values that it compares, in each of its regions or else in each of `all`.
+    pub(crate) fn actual(&self, view: &View, all: &[String]) -> BTreeMap<String, String> {
+        let everywhere = view.keys.get(&self.key);
+        let mut regions: Vec<&String> = self.regions.iter().collect();
+        if regions.is_empty() {
+            regions.extend(
+                all.iter()
+                    .chain(everywhere.into_iter().flat_map(BTreeMap::keys)),
+            );
+        }
+        let actual = |region: &String| {
+            let key = everywhere.and_then(|it| it.get(region));
+            (
+                region.clone(),
+                key.map_or_else(|| "no key".into(), |key| self.actual_of(key)),
+            )
+        };
+        regions.into_iter().map(actual).collect()
+    }
+
+    fn actual_of(&self, key: &KeyView) -> String {
+        let mut parts = vec![format!("key_state {}", key.key_state)];
+        if self.primary.is_some() || self.converged.is_some() {
+            parts.push(format!("primary {}", key.primary));
+        }
+        if self.current_material.is_some() {
+            let has_current = key.materials.iter().any(|it| it.state == "CURRENT");
+            parts.push(match (key.current, has_current) {
+                (Some(number), _) => format!("current_material {number}"),
+                (None, true) => "the current material has no number".into(),
+                (None, false) => "no current material".into(),
+            });
+        }
+        parts.extend(self.material.map(|number| match key.material(number) {
+            Some(it) => format!(
+                "material {number}, material_state {}, imported {}",
+                it.state, it.imported
+            ),
+            None => format!("no material {number}"),
+        }));
+        if self.converged.is_some() {
+            parts.push(format!("version {}.{}", key.version.0, key.version.1));
+            parts.extend(key.rotating.then(|| "rotating".into()));
+            parts.extend(key.moving.then(|| "changing its primary region".into()));
+        }
+        parts.join(", ")
     }
 
     fn holds_of(&self, key: &KeyView) -> bool {
@@ -124,6 +189,7 @@ fn agree(here: &[&KeyView]) -> bool {
         let settled =
             !it.rotating && !it.moving && it.key_state != "Creating" && it.key_state != "Updating";
         settled
+            && it.key_id == first.key_id
             && it.version == first.version
             && it.primary == first.primary
             && it.current == first.current
@@ -152,6 +218,7 @@ mod tests {
             .map(|(region, state, imported)| ((*region).to_owned(), key(state, *imported)));
         View {
             keys: BTreeMap::from([("orders".to_owned(), regions.collect())]),
+            ..View::default()
         }
     }
 

@@ -57,7 +57,7 @@ pub fn wrap(
 pub fn import_request(
     request: ImportKeyMaterialRequest,
     token: Option<Bytes>,
-    wrapped: Vec<u8>,
+    wrapped: impl Into<Bytes>,
 ) -> ImportKeyMaterialRequest {
     let expiration_model = match request.valid_to {
         Some(_) => "KEY_MATERIAL_EXPIRES",

@@ -2,8 +2,9 @@
 
 use meridian_crypto::KeySpec;
 use meridian_input::characters::quote;
-use meridian_kms::{KeyUsage, spec_and_usage};
+use meridian_kms::{AccountId, KeyUsage, spec_and_usage};
 use meridian_proto::v1::CreateKeyRequest;
+use serde_json::Value;
 
 /// Characters after `alias/`, at most.
 const ALIAS_CHARS_MAX: usize = 250;
@@ -75,4 +76,17 @@ pub fn key_variable(name: &str) -> String {
     };
     let name: String = name.chars().map(plain).collect();
     format!("MERIDIAN_KEY_{name}")
+}
+
+/// A policy as JSON text, however the file has it.
+pub(crate) fn policy_text(policy: &Value) -> String {
+    match policy {
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+pub(crate) fn check_account(id: &str) -> Result<(), String> {
+    let parsed = id.parse::<AccountId>().map(drop);
+    parsed.map_err(|_| format!("account ID {} must have 12 digits", id.escape_debug()))
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::action::{Action, Heal};
-use crate::call::{Call, KeyName};
+use crate::call::Call;
+use crate::key::InitialKey;
+use crate::key_name::KeyName;
 use crate::scenario::Scenario;
 
 /// Names of one scenario.
@@ -31,7 +33,7 @@ impl<'a> Names<'a> {
                 .iter()
                 .map(String::as_str)
                 .collect(),
-            keys: scenario.keys.iter().map(|key| key.name.as_str()).collect(),
+            keys: scenario.keys.iter().map(InitialKey::name).collect(),
             ciphertexts: BTreeSet::new(),
             grants: BTreeSet::new(),
             steps: BTreeMap::new(),
@@ -86,14 +88,12 @@ impl<'a> Names<'a> {
     }
 
     pub(crate) fn key(&self, name: &str) -> Result<(), String> {
-        match KeyName::of(name) {
-            KeyName::Alias(_) => Ok(()),
-            KeyName::Id(key) => known("key", key, &self.keys),
-            KeyName::Arn { key, region } => {
-                known("key", key, &self.keys)?;
-                self.region(region)
-            }
+        let key = KeyName::of(name);
+        // The key of an alias or an ID may come from a seed file, a snapshot or the application.
+        if !key.is_alias() && key.id().is_none() {
+            known("key", key.name, &self.keys)?;
         }
+        key.region.map_or(Ok(()), |region| self.region(region))
     }
 
     pub(crate) fn ciphertext(&self, name: &str) -> Result<(), String> {

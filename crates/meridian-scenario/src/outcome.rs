@@ -7,7 +7,7 @@ use meridian_judge::{CheckCounts, Timings, Violation};
 use serde::Serialize;
 
 use crate::action::Action;
-use crate::record::{Ending, StepRecord};
+use crate::record::StepRecord;
 use crate::scenario::{ExpectedVerdict, Scenario};
 
 /// Who performed the scenario.
@@ -46,7 +46,10 @@ impl Fired {
             };
             if let Ok(fault) = Fault::from_proto(fault.clone(), String::new(), 0) {
                 let times = steps.iter().filter(|it| it.step == step.name);
-                let times = times.filter(|it| it.began_ms.is_some()).count() as u64;
+                let times = times
+                    .filter(|it| it.began_ms.is_some())
+                    .map(StepRecord::runs)
+                    .sum::<usize>() as u64;
                 fired.entry(fault.kind().name).or_default().0 += times;
             }
         }
@@ -119,16 +122,7 @@ impl ScenarioResult {
         };
         self.unmet.extend(self.trouble.clone());
         let missed = self.steps.iter().filter(|step| step.met == Some(false));
-        let told = missed.map(|step| {
-            let ending = step.ending.words();
-            match (&step.expected, &step.ending) {
-                (Some(wanted), Ending::Call(_)) => {
-                    format!("step {}: expected {wanted}, got {ending}", step.step)
-                }
-                (_, Ending::Shown(text)) => format!("step {}: the regions show\n{text}", step.step),
-                _ => format!("step {}: {ending}", step.step),
-            }
-        });
+        let told = missed.map(|step| format!("step {}: {}", step.step, step.failure()));
         self.unmet.extend(told.collect::<Vec<_>>());
         let unmet = match (&scenario.expect, &self.violation) {
             (ExpectedVerdict::Pass, None) => None,

@@ -16,6 +16,7 @@ use crate::step::Trigger;
 use crate::task::{Due, Task};
 use crate::view::View;
 
+mod checks;
 mod endings;
 mod schedule;
 mod status;
@@ -39,7 +40,15 @@ pub struct Performance {
     running: BTreeMap<u64, Running>,
     /// Steps whose regions do not show yet what they should.
     looks: Vec<Look>,
-    records: Vec<StepRecord>,
+    /// By the order in which they began.
+    records: BTreeMap<usize, StepRecord>,
+    next_record: usize,
+    /// The record that counts the later runs of a step with one result.
+    summaries: BTreeMap<(String, Option<bool>, String), usize>,
+    /// The names of the keys whose CreateKey may have taken effect, but has no response.
+    unconfirmed_keys: BTreeSet<String>,
+    /// A CreateKey has failed, which can make a condition true without a change of the view.
+    check_all_conditions: bool,
     /// Records of what has ended, by their places, that nobody was told.
     news: Vec<usize>,
     /// Why the timeline could not begin.
@@ -94,7 +103,11 @@ impl Performance {
             zero_ms: None,
             running: BTreeMap::new(),
             looks: Vec::new(),
-            records: Vec::new(),
+            records: BTreeMap::new(),
+            next_record: 0,
+            summaries: BTreeMap::new(),
+            unconfirmed_keys: BTreeSet::new(),
+            check_all_conditions: false,
             news: Vec::new(),
             trouble: None,
             time_is_over: false,
@@ -119,7 +132,10 @@ impl Performance {
     fn advance(&mut self, now_ms: i64, view: &View, changed: Option<&[String]>) -> Vec<Due> {
         let start_ms = *self.start_ms.get_or_insert(now_ms);
         let limit_ms = self.zero_ms.unwrap_or(start_ms) + self.scenario.time_limit.ms();
-        self.time_is_over |= now_ms >= limit_ms;
+        if now_ms >= limit_ms && !self.time_is_over {
+            self.time_is_over = true;
+            self.note_unmet_conditions(view);
+        }
         if self.is_over() {
             return Vec::new();
         }
@@ -180,7 +196,8 @@ impl Performance {
         for look in std::mem::take(&mut self.looks) {
             self.look(look, now_ms, view);
         }
-        self.check_conditions(now_ms, view, changed);
+        let check_all = std::mem::take(&mut self.check_all_conditions);
+        self.check_conditions(now_ms, view, changed.filter(|_| !check_all));
         let (mut due, mut ready, mut position) = (Vec::new(), BTreeSet::new(), 0);
         loop {
             ready.extend(std::iter::from_fn(|| self.schedule.pop_due(now_ms)));
@@ -196,29 +213,6 @@ impl Performance {
         due
     }
 
-    /// Ends a step that looks at a key, once it sees what is expected or time is up.
-    fn look(&mut self, look: Look, now_ms: i64, view: &View) {
-        let (is_seen, ending) = match &self.scenario.timeline[look.step].action {
-            Action::Show { key, text } => {
-                let shown = view.show(key, &self.scenario.topology.regions);
-                (
-                    text.as_ref().is_none_or(|text| *text == shown),
-                    Ending::Shown(shown),
-                )
-            }
-            Action::Holds { condition, .. } => {
-                let holds = condition.holds(view);
-                (holds, Ending::Held(holds))
-            }
-            _ => return,
-        };
-        if is_seen || now_ms >= look.until_ms {
-            self.step_ended(look.step, look.record, now_ms, ending);
-        } else {
-            self.looks.push(look);
-        }
-    }
-
     fn step_begins(&mut self, index: usize, now_ms: i64, view: &View) -> Option<Due> {
         self.steps[index].begun += 1;
         let (time, step) = (self.steps[index].begun, &self.scenario.timeline[index]);
@@ -231,7 +225,7 @@ impl Performance {
             _ => None,
         };
         let record = self.record(&name, time, Some(&action), now_ms, expected);
-        self.records[record].say = self.scenario.timeline[index].say.clone();
+        self.record_mut(record).say = self.scenario.timeline[index].say.clone();
         let look = |within_ms: i64| Look {
             step: index,
             record,
@@ -239,15 +233,23 @@ impl Performance {
         };
         let task = match action {
             Action::Call {
-                region, node, call, ..
-            } => Task::Call { region, node, call },
+                region,
+                node,
+                mut call,
+                expect,
+            } => {
+                self.resolve_alias(&mut call, &region, &expect, view);
+                self.unconfirmed_keys
+                    .extend(call.creates().map(str::to_owned));
+                Task::Call { region, node, call }
+            }
             Action::Fault { mut fault, lasting } => {
                 let ends_ms = lasting.map(|it| now_ms + it.ms());
                 self.steps[index].ended_ms = ends_ms;
                 self.reschedule_successors(index);
                 let unhealed = self.unhealed.entry(fault.id.clone()).or_default();
                 unhealed.push((index, record));
-                self.records[record].fault_ended_ms = ends_ms.map(|ms| self.since_zero(ms));
+                self.record_mut(record).fault_ended_ms = ends_ms.map(|ms| self.since_zero(ms));
                 fault.duration_ms = lasting.map(|it| it.ms().unsigned_abs());
                 Task::Fault(fault)
             }
@@ -258,8 +260,8 @@ impl Performance {
             Action::Profile(profile) => Task::Profile(profile),
             Action::Advance(span) => Task::Advance(span),
             Action::Probe(probe) => Task::Probe(probe),
-            Action::Show { .. } => {
-                self.look(look(SHOWN_WITHIN_MS), now_ms, view);
+            Action::Show { text, .. } => {
+                self.look(look(text.map_or(0, |_| SHOWN_WITHIN_MS)), now_ms, view);
                 return None;
             }
             Action::Say => {
@@ -332,7 +334,7 @@ impl Performance {
     /// What has ended since somebody last asked, in that order.
     pub fn news(&mut self) -> impl Iterator<Item = &StepRecord> {
         let news = std::mem::take(&mut self.news);
-        news.into_iter().map(|record| &self.records[record])
+        news.into_iter().map(|record| &self.records[&record])
     }
 
     /// When the timeline began, in the driver's milliseconds.

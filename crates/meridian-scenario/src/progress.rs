@@ -1,5 +1,7 @@
 //! How far one step is.
 
+use std::collections::BTreeMap;
+
 use crate::step::{Step, Trigger};
 
 /// How far one step is; times in the driver's milliseconds.
@@ -13,6 +15,8 @@ pub(crate) struct StepProgress {
     pub(crate) ended_ms: Option<i64>,
     /// When its condition held for the first time, or its call came.
     pub(crate) held_ms: Option<i64>,
+    /// If its condition never held: the actual values at the end, by region.
+    pub(crate) actual: BTreeMap<String, String>,
 }
 
 impl StepProgress {

@@ -1,9 +1,12 @@
 //! The prologue: the calls that make the keys to begin with, one after the
 //! other, each once the view shows what it needs.
 
-use crate::call::{Call, ImportType};
+use std::sync::Arc;
+
+use crate::call::{Call, ImportType, InitialRequest};
 use crate::condition::Condition;
-use crate::scenario::{KeyToBegin, Origin, Scenario};
+use crate::key::InitialKey;
+use crate::scenario::Scenario;
 
 /// One call of the prologue.
 #[derive(Clone, Debug)]
@@ -23,47 +26,40 @@ pub(crate) fn of(scenario: &Scenario) -> (Vec<Setup>, Vec<Condition>) {
     (setups, settled)
 }
 
-fn members(key: &KeyToBegin) -> Vec<String> {
-    let mut members = vec![key.region.clone()];
-    members.extend(key.replicas.iter().cloned());
-    members
+fn members(key: &InitialKey) -> Vec<String> {
+    key.regions().map(ToString::to_string).collect()
 }
 
-fn settled(key: &KeyToBegin) -> Condition {
+fn settled(key: &InitialKey) -> Condition {
     Condition {
         converged: Some(true),
         current_material: key.materials.last().copied(),
-        ..Condition::of(&key.name, &members(key))
+        ..Condition::of(key.name(), &members(key))
     }
 }
 
-fn of_key(key: &KeyToBegin) -> Vec<Setup> {
-    let home = || key.region.clone();
+fn of_key(key: &InitialKey) -> Vec<Setup> {
+    let home = || key.region.to_string();
     let at = |region: &str, needs, call| Setup {
         needs,
         region: region.to_owned(),
         call,
     };
-    let name = || key.name.clone();
-    let create = Call::Create {
-        key: name(),
-        origin: key.origin,
-        multi_region: key.multi_region,
-        spec: key.spec.clone(),
-        usage: key.usage.clone(),
-    };
-    let mut setups = vec![at(&home(), None, create)];
+    let name = || key.name().to_owned();
+    let definition = Arc::new(key.clone());
+    let initial = |request| at(&home(), None, Call::Initial(definition.clone(), request));
+    let replicas: Vec<String> = key.replicas.iter().map(ToString::to_string).collect();
+    let mut setups = vec![initial(InitialRequest::Create)];
     let mut materials = key.materials.iter().copied();
     if let Some(first) = materials.next() {
         setups.push(import(key, &home(), first, ImportType::New, None));
     }
-    for replica in &key.replicas {
-        let to = replica.clone();
-        setups.push(at(&home(), None, Call::Replicate { key: name(), to }));
-        if let (Origin::External, Some(first)) = (key.origin, key.materials.first()) {
+    for (region, replica) in key.replicas.iter().zip(&replicas) {
+        setups.push(initial(InitialRequest::Replicate(region.clone())));
+        if let Some(first) = key.materials.first() {
             let there = Condition {
                 material: Some(*first),
-                ..Condition::of(&key.name, std::slice::from_ref(replica))
+                ..Condition::of(key.name(), std::slice::from_ref(replica))
             };
             setups.push(import(
                 key,
@@ -77,36 +73,41 @@ fn of_key(key: &KeyToBegin) -> Vec<Setup> {
     for next in materials {
         let heard = |region: &String| Condition {
             material: Some(next),
-            ..Condition::of(&key.name, std::slice::from_ref(region))
+            ..Condition::of(key.name(), std::slice::from_ref(region))
         };
         let agreed = Condition {
             converged: Some(true),
-            ..Condition::of(&key.name, &members(key))
+            ..Condition::of(key.name(), &members(key))
         };
         setups.push(import(key, &home(), next, ImportType::New, Some(agreed)));
-        for replica in &key.replicas {
+        for replica in &replicas {
             let heard = Some(heard(replica));
             setups.push(import(key, replica, next, ImportType::Existing, heard));
         }
         let ready = Condition {
             material: Some(next),
             material_state: Some("PENDING_ROTATION".into()),
-            ..Condition::of(&key.name, &[home()])
+            ..Condition::of(key.name(), &[home()])
         };
         setups.push(at(&home(), Some(ready), Call::Rotate { key: name() }));
     }
     for region in members(key) {
         setups.extend(key.aliases.iter().map(|alias| {
-            let there = Condition::of(&key.name, std::slice::from_ref(&region));
+            let there = Condition::of(key.name(), std::slice::from_ref(&region));
             let (alias, key) = (alias.clone(), name());
             at(&region, Some(there), Call::CreateAlias { alias, key })
         }));
     }
+    setups.extend(
+        (0..key.grants.len())
+            .map(InitialRequest::Grant)
+            .map(initial),
+    );
     setups
 }
 
 fn import(
-    key: &KeyToBegin,
+    key: &InitialKey,
     region: &str,
     material: u64,
     import_type: ImportType,
@@ -116,7 +117,7 @@ fn import(
         needs,
         region: region.to_owned(),
         call: Call::Import {
-            key: key.name.clone(),
+            key: key.name().to_owned(),
             material,
             import_type,
             expires_after: None,

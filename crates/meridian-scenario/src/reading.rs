@@ -11,7 +11,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::action::Action;
+use crate::condition::Condition;
+use crate::key_name::KeyName;
+use crate::key_version::{SCENARIO_FIELDS, VERSION_WITH_SHARED_KEYS};
 use crate::scenario::{Scenario, VERSION, VERSION_WITH_TESTS};
+use crate::seed::Seed;
 use crate::span::Span;
 use crate::step::Trigger;
 use crate::{check, proto_fields};
@@ -60,15 +64,27 @@ pub fn read(text: &str) -> Result<Scenario, Vec<Mistake>> {
 /// # Errors
 /// As [`read`].
 pub fn read_with(text: &str, rewrite: impl FnOnce(&mut Value)) -> Result<Scenario, Vec<Mistake>> {
+    read_with_seed(text, None, rewrite)
+}
+
+/// Like [`read_with`], for a scenario whose steps may use the names of this seed's keys.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_with_seed(
+    text: &str,
+    seed: Option<&Seed>,
+    rewrite: impl FnOnce(&mut Value),
+) -> Result<Scenario, Vec<Mistake>> {
     let mut root = yaml::parse(text).map_err(|error| vec![error.into()])?;
     check_version_and_size(&root).map_err(|error| vec![error.into()])?;
     let mut value = root.to_json();
     rewrite(&mut value);
     root.update(value);
-    read_document(root)
+    read_document(root, seed)
 }
 
-fn read_document(mut root: Node) -> Result<Scenario, Vec<Mistake>> {
+fn read_document(mut root: Node, seed: Option<&Seed>) -> Result<Scenario, Vec<Mistake>> {
     let mut shape = Shape::default();
     let mut scenario = shape.read(&mut root);
     let Shape {
@@ -77,7 +93,11 @@ fn read_document(mut root: Node) -> Result<Scenario, Vec<Mistake>> {
     } = shape;
     if let Some(scenario) = &mut scenario {
         complete_steps(scenario);
-        let found = check::mistakes(scenario, &words).into_iter();
+        let too_new = SCENARIO_FIELDS
+            .mistakes(&root, scenario.version)
+            .map(Mistake::from);
+        mistakes.extend(too_new.take(MISTAKES_MAX.saturating_sub(mistakes.len())));
+        let found = check::mistakes(scenario, seed, &words).into_iter();
         let found = found.take(MISTAKES_MAX.saturating_sub(mistakes.len()));
         mistakes.extend(found.map(|(path, what)| Mistake::from(root.error_at(&path, what))));
     }
@@ -90,10 +110,10 @@ fn read_document(mut root: Node) -> Result<Scenario, Vec<Mistake>> {
 /// The mistakes after which no other is worth naming.
 fn check_version_and_size(root: &Node) -> Result<(), Error> {
     if let Some(Ok(version)) = root.get("version").map(Node::read::<u32>)
-        && ![VERSION, VERSION_WITH_TESTS].contains(&version)
+        && ![VERSION, VERSION_WITH_TESTS, VERSION_WITH_SHARED_KEYS].contains(&version)
     {
         let what = format!(
-            "unsupported version {version}; this release reads version {VERSION} and version {VERSION_WITH_TESTS}"
+            "unsupported version {version}; this release reads version {VERSION}, version {VERSION_WITH_TESTS} and version {VERSION_WITH_SHARED_KEYS}"
         );
         return Err(root.error_at(&["version"], what));
     }
@@ -218,11 +238,17 @@ fn take_items(root: &mut Node, field: &str) -> Vec<Node> {
 }
 
 /// Steps without a name are called by their numbers, and so are their faults; those
-/// without a time keep the pace.
+/// without a time keep the pace. A condition on an ARN is about the region in that ARN.
 fn complete_steps(scenario: &mut Scenario) {
     for (index, step) in scenario.timeline.iter_mut().enumerate() {
         if step.trigger == Trigger::Next {
             step.delay = Span::of_ms(step.delay.ms() + scenario.pace.ms());
+        }
+        if let Trigger::When(condition) = &mut step.trigger {
+            complete_condition(condition);
+        }
+        if let Action::Holds { condition, .. } = &mut step.action {
+            complete_condition(condition);
         }
         if step.name.is_empty() {
             step.name = format!("{}", index + 1);
@@ -232,6 +258,13 @@ fn complete_steps(scenario: &mut Scenario) {
                 fault.id.clone_from(&step.name);
             }
         }
+    }
+}
+
+fn complete_condition(condition: &mut Condition) {
+    if condition.regions.is_empty() {
+        let region = KeyName::of(&condition.key).region;
+        condition.regions.extend(region.map(str::to_owned));
     }
 }
 

@@ -1,5 +1,7 @@
 //! The record of a performance: what happened at each step.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use crate::answer::CallEnd;
@@ -75,4 +77,33 @@ pub struct StepRecord {
     pub expected: Option<String>,
     /// Whether it came as expected; nothing for what was not run.
     pub met: Option<bool>,
+    /// Of a condition that was not met: the actual values, by region.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub actual: BTreeMap<String, String>,
+    /// How many later runs of the step had the same result, and have no record of their own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<u32>,
+}
+
+impl StepRecord {
+    /// How many runs it stands for.
+    pub fn runs(&self) -> usize {
+        1 + self.repeats.unwrap_or_default() as usize
+    }
+
+    /// Why it was not as expected, with the actual values.
+    pub fn failure(&self) -> String {
+        let ending = self.ending.words();
+        let actual = self
+            .actual
+            .iter()
+            .map(|(region, value)| format!("{region}: {value}"));
+        let actual = actual.collect::<Vec<_>>().join("; ");
+        match (&self.expected, &self.ending) {
+            (Some(wanted), Ending::Call(_)) => format!("expected {wanted}, got {ending}"),
+            (_, Ending::Shown(text)) => format!("the regions show\n{text}"),
+            _ if actual.is_empty() => ending,
+            _ => format!("{ending} ({actual})"),
+        }
+    }
 }

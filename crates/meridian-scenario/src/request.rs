@@ -6,9 +6,8 @@ use meridian_proto::v1::*;
 use serde_json::{Map, Value};
 
 use crate::bindings::Bindings;
-use crate::call::Call;
-use crate::import;
-use crate::scenario::Origin;
+use crate::call::{Call, InitialRequest};
+use crate::{import, key_requests};
 
 /// What every imported material begins with, so that it is found wherever it should not be.
 pub const CANARY: &[u8; 24] = b"canary of the simulator!";
@@ -47,9 +46,9 @@ impl Bindings {
     /// # Errors
     /// The call names what there is not yet.
     pub fn request(&self, call: &Call) -> Result<Request, String> {
-        let key_id = match call {
-            Call::Create { .. } => None,
-            _ => call.key().map(|name| self.key_id(name)).transpose()?,
+        let key_id = match call.creates() {
+            Some(_) => None,
+            None => call.key().map(|name| self.key_id(name)).transpose()?,
         };
         Ok(match call {
             Call::Create {
@@ -58,18 +57,23 @@ impl Bindings {
                 spec,
                 usage,
                 ..
-            } => {
-                let origin = match origin {
-                    Origin::External => "EXTERNAL",
-                    Origin::Generated => "AWS_KMS",
-                };
-                Request::CreateKey(CreateKeyRequest {
-                    origin: Some(origin.into()),
-                    multi_region: Some(*multi_region),
-                    key_spec: spec.clone(),
-                    key_usage: usage.clone(),
-                    ..Default::default()
-                })
+            } => Request::CreateKey(CreateKeyRequest {
+                origin: Some(origin.as_str().into()),
+                multi_region: Some(*multi_region),
+                key_spec: spec.clone(),
+                key_usage: usage.clone(),
+                ..Default::default()
+            }),
+            Call::Initial(key, InitialRequest::Create) => {
+                Request::CreateKey(key_requests::create_key(key))
+            }
+            Call::Initial(key, InitialRequest::Replicate(to)) => {
+                let id = self.created_key(key.name())?.id;
+                Request::ReplicateKey(key_requests::replicate_key(key, id, to))
+            }
+            Call::Initial(key, InitialRequest::Grant(index)) => {
+                let id = self.created_key(key.name())?.id;
+                Request::CreateGrant(key_requests::create_grant(id, &key.grants[*index]))
             }
             Call::CreateAlias { alias, .. } => Request::CreateAlias(CreateAliasRequest {
                 alias_name: Some(alias.clone()),
@@ -87,9 +91,11 @@ impl Bindings {
                 key_id,
                 primary_region: Some(to.clone()),
             }),
-            Call::Import { material: it, .. } => {
+            Call::Import {
+                key, material: it, ..
+            } => {
                 let key_id = key_id.unwrap_or_default();
-                let request = import::parameters_request(&key_id, &material(*it));
+                let request = import::parameters_request(&key_id, &self.material(key, *it));
                 Request::GetParametersForImport(request)
             }
             Call::DeleteMaterial { key, material } => {
@@ -160,7 +166,7 @@ impl Bindings {
         &self,
         call: &Call,
         token: Option<Bytes>,
-        wrapped: Vec<u8>,
+        wrapped: Bytes,
         valid_to: Option<Timestamp>,
     ) -> Result<Request, String> {
         let Call::Import {

@@ -4,6 +4,7 @@ use meridian_chaos::Profile;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::key::InitialKey;
 use crate::limit::Limit;
 use crate::numbers::Numbers;
 use crate::span::Span;
@@ -21,7 +22,7 @@ pub const VERSION_WITH_TESTS: u32 = 3;
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// The format version: 1, or 3 if the file has `tests` or `test_faults`.
+    /// The format version: 1, 3 or 4. Each adds to the one before.
     pub version: u32,
     /// The name shown in reports: lowercase letters, digits and hyphens.
     pub name: String,
@@ -40,7 +41,7 @@ pub struct Scenario {
     pub profile: Lags,
     /// Keys that are created before the timeline starts.
     #[serde(default)]
-    pub keys: Vec<KeyToBegin>,
+    pub keys: Vec<InitialKey>,
     /// The steps.
     #[serde(default)]
     pub timeline: Vec<Step>,
@@ -153,48 +154,6 @@ impl From<Profile> for Lags {
             Profile::Adversarial => Lags::Adversarial,
         }
     }
-}
-
-/// The source of a key's material.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Origin {
-    /// Imported key material (`EXTERNAL` in AWS).
-    External,
-    /// Key material that KMS generates (`AWS_KMS` in AWS).
-    Generated,
-}
-
-/// A key that exists when the timeline starts. It is created and replicated. Then each of its
-/// materials in turn is imported into every region and becomes the current one.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct KeyToBegin {
-    /// The name that steps use for the key. It must be unique, and cannot contain `@` or `/`.
-    pub name: String,
-    /// The source of the key material.
-    pub origin: Origin,
-    /// The region of the key. For a multi-Region key, the region of the primary key.
-    pub region: String,
-    /// The regions of the replica keys.
-    #[serde(default)]
-    pub replicas: Vec<String>,
-    /// Aliases to create in each of the key's regions. Each starts with `alias/`.
-    #[serde(default)]
-    pub aliases: Vec<String>,
-    /// Whether it is a multi-Region key.
-    #[serde(default = "yes")]
-    pub multi_region: bool,
-    /// The `KeySpec`. Default: `SYMMETRIC_DEFAULT`.
-    #[serde(default)]
-    pub spec: Option<String>,
-    /// The `KeyUsage`, which must suit `spec`. Default: `ENCRYPT_DECRYPT`.
-    #[serde(default)]
-    pub usage: Option<String>,
-    /// The key materials to import, oldest first. Each number stands for 32 fixed bytes. Requires
-    /// `origin: external`.
-    #[serde(default)]
-    pub materials: Vec<u64>,
 }
 
 pub(crate) fn yes() -> bool {

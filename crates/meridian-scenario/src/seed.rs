@@ -21,23 +21,24 @@ mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meridian_kms::KeyId;
+use meridian_kms::{AccountId, KeyId};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 pub use account::{AccessKeyText, Account, Organization, Role, RoleSession, Root, User};
-pub use key::{SeededGrant, SeededKey, SeededMaterial};
+pub use key::{SeededKey, SeededMaterial};
 pub use reading::{SeedError, read, read_document};
 pub use secret_text::SecretText;
 
-/// The version of the format.
+/// The first version of the format.
 pub const VERSION: u32 = 1;
 
 /// A seed file: the accounts, principals and keys that a cluster starts with.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Seed {
-    /// The format version: 1.
+    /// The format version: 1, or 4 if a key has `name`, `multi_region` or a numbered key material,
+    /// or has no `account`.
     pub version: u32,
     /// Whether requests must be authenticated.
     #[serde(default)]
@@ -52,21 +53,29 @@ pub struct Seed {
     /// KMS keys.
     #[serde(default)]
     pub keys: Vec<SeededKey>,
+    /// The default account of the cluster that the file was read for.
+    #[serde(skip)]
+    pub default_account: AccountId,
 }
 
 impl Seed {
-    /// The ID of each key by the environment variable of each of its aliases. A variable that
+    /// The ID of each key by the environment variables of its name and aliases. A variable that
     /// several keys would set names the last.
     pub fn key_variables(&self) -> BTreeMap<String, KeyId> {
-        let aliases = self.aliases();
+        let aliases = self.names_and_aliases();
         aliases
             .map(|(alias, id)| (crate::key_variable(alias), id))
             .collect()
     }
 
-    fn aliases(&self) -> impl Iterator<Item = (&String, KeyId)> {
+    fn names_and_aliases(&self) -> impl Iterator<Item = (&String, KeyId)> {
         let keys = self.keys.iter();
-        keys.flat_map(|key| key.aliases.iter().map(|alias| (alias, key.id)))
+        keys.flat_map(|key| {
+            key.name
+                .iter()
+                .chain(&key.aliases)
+                .map(|name| (name, key.id()))
+        })
     }
 }
 

@@ -2,7 +2,7 @@
 //! makes it from what regions have agreed on, or from the stream of
 //! `WatchKeySet`; both tell the same.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_proto::v1::KeySetState;
 
@@ -12,11 +12,16 @@ use meridian_proto::v1::KeySetState;
 pub struct View {
     /// The keys.
     pub keys: BTreeMap<String, BTreeMap<String, KeyView>>,
+    /// The aliases, IDs and ARNs that no step defines, and that have never named a key.
+    pub unknown: BTreeSet<String>,
 }
 
 /// One region's view of one key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyView {
+    pub key_id: String,
+    /// The regions of the primary and its replicas.
+    pub members: Vec<String>,
     /// The key's state: `Enabled`, `PendingImport`, …
     pub key_state: String,
     /// `PRIMARY`, `REPLICA` or `SINGLE`.
@@ -63,6 +68,8 @@ impl KeyView {
             }
         });
         Some(KeyView {
+            key_id: state.key_id.clone(),
+            members: state.members.iter().map(|it| it.region.clone()).collect(),
             key_state: state.key_state.clone(),
             role: state.role.clone(),
             primary: state.primary_region.clone(),

@@ -62,7 +62,7 @@ fn seed_files_are_read_as_ever() {
     assert_eq!(orders.tags["team"], "shop");
     assert_eq!(orders.grants[0].context_subset["shop"], "one");
     assert_eq!(
-        (plain.origin.as_str(), plain.usage.as_str()),
+        (plain.origin.as_str(), plain.usage()),
         ("AWS_KMS", "ENCRYPT_DECRYPT")
     );
 }
@@ -211,7 +211,7 @@ fn a_mistake_of_meaning_names_what_it_is_about() {
         (
             "origin: EXTERNAL",
             "origin: AWS_XKS",
-            "unknown origin AWS_XKS",
+            "`origin`: unknown origin; use AWS_KMS or EXTERNAL",
         ),
     ] {
         let text = mistake(&GOLDEN.replacen(from, to, 1));
@@ -249,7 +249,10 @@ fn two_keys_that_share_a_variable_get_a_warning() {
     assert_eq!(names, ["MERIDIAN_KEY_A_B", "MERIDIAN_KEY_ORDERS"]);
     assert_eq!(seed.warnings().concat(), "");
     let seed = with("alias/Orders");
-    assert_eq!(seed.key_variables()["MERIDIAN_KEY_ORDERS"], seed.keys[1].id);
+    assert_eq!(
+        seed.key_variables()["MERIDIAN_KEY_ORDERS"],
+        seed.keys[1].id()
+    );
     let warning = seed.warnings().concat();
     assert!(
         warning.starts_with("alias/orders and alias/Orders"),

@@ -233,13 +233,16 @@ impl World {
                     ..Invoked::of(&planned.request, &self.names)
                 }));
                 let waiting = PendingCall {
-                    call,
                     place: (region, node),
                     tries: 1,
                     disturbed: None,
                     planned,
                 };
-                match self.answer_now(region, node, &waiting.planned.request) {
+                match self.answer_now_as(
+                    waiting.planned.by,
+                    waiting.place,
+                    &waiting.planned.request,
+                ) {
                     Ok(response) => {
                         self.succeeded(call, &waiting, response, &Staleness::default());
                     }

@@ -52,7 +52,6 @@ pub(crate) enum FollowUp {
 
 /// A call that a client waits for.
 pub(crate) struct PendingCall {
-    pub(crate) call: u64,
     pub(crate) planned: PlannedCall,
     pub(crate) place: (usize, usize),
     pub(crate) tries: u32,
@@ -164,13 +163,13 @@ impl World {
     ) {
         let region = place.0;
         let call = self.invoke(client, &planned, place);
+        self.ask_as(call, planned.by);
         let patience_ms = self.clients.pauses.between(2_500, 9_000);
         self.after(patience_ms, Event::ClientTimeout(call));
         let disturbed = self.undisturbed(region);
         self.clients.by_call.insert(call, client);
         self.clients.all[client].waiting = Some(PendingCall {
             disturbed,
-            call,
             planned,
             place,
             tries,

@@ -10,6 +10,7 @@ use meridian_proto::v1::DecryptRequest;
 use crate::call::ACCOUNT;
 use crate::dice::Dice;
 use crate::planned_call::PlannedCall;
+use crate::planning::other_account;
 
 /// The most keys that a client considers for one operation.
 const CANDIDATES: usize = 32;
@@ -122,6 +123,7 @@ impl KnownKeys {
         };
         PlannedCall {
             key: Some(kept.key),
+            by: other_account(&kept.key),
             ciphertext: (!kept.is_lost).then(|| (kept.text.clone(), kept.material)),
             words: format!("of {:?}", kept.text),
             ..PlannedCall::new(Request::Decrypt(request))

@@ -9,8 +9,8 @@ use meridian_kms::iam::{IamError, QueryContext, QueryPlan, QueryRequest};
 use meridian_kms::identity::Known;
 use meridian_kms::wrapping_key_needed;
 use meridian_kms::{
-    AccountId, Authority, Caller, Context, KmsError, Plan, PlanAnswers, PlanEffects,
-    PreflightAnswer, Region, Request, Response, Wrapping,
+    AccountId, Authority, Caller, Chosen, Context, KeyRef, KmsError, Plan, PlanAnswers,
+    PlanEffects, PreflightAnswer, Region, Request, Response, Wrapping,
 };
 use meridian_serving::{Views, spread_grants, view_of};
 
@@ -65,8 +65,18 @@ impl World {
         node: usize,
         request: &Request,
     ) -> Result<Response, KmsError> {
+        self.answer_now_as(None, (region, node), request)
+    }
+
+    /// The same for the root user of another account.
+    pub(crate) fn answer_now_as(
+        &mut self,
+        account: Option<AccountId>,
+        place: (usize, usize),
+        request: &Request,
+    ) -> Result<Response, KmsError> {
         let (newest, answers) = (Staleness::default(), PlanAnswers::default());
-        match self.plan((region, node), request, None, &newest, &answers)? {
+        match self.plan(place, request, account, &newest, &answers)? {
             Plan::Reply(response) => Ok(response),
             Plan::Commit(_) | Plan::Ask(_) => unreachable!("a decryption plans no change"),
         }
@@ -96,6 +106,29 @@ impl World {
             grants: grants.as_deref(),
         };
         self.in_context(asked, request, |cx| view.plan(cx))
+    }
+
+    /// Plans a request of a seed file, which no policy decides about.
+    pub(crate) fn plan_as_operator(
+        &mut self,
+        place: (usize, usize),
+        request: &Request,
+        account: AccountId,
+        chosen: Chosen,
+        answers: &PlanAnswers,
+    ) -> Result<Plan, KmsError> {
+        let view = self.groups[place.0].view(place.1).clone();
+        let surroundings = Surroundings {
+            place,
+            account: Some(account),
+            answers,
+            grants: None,
+        };
+        self.in_context(surroundings, request, |cx| {
+            cx.authority = Authority::Operator;
+            cx.chosen = Some(chosen);
+            view.plan(cx)
+        })
     }
 
     /// A node plans an IAM request on its newest state. There is no seed file.
@@ -140,7 +173,7 @@ impl World {
         }
         let surroundings = Surroundings {
             place: (region, node),
-            account: None,
+            account: other_account(&asked.question.key),
             answers: &PlanAnswers::default(),
             grants: None,
         };
@@ -229,6 +262,11 @@ pub(crate) fn caller(account: Option<AccountId>) -> Cow<'static, Caller> {
         Some(_) => Cow::Owned(new_caller(account)),
         None => Cow::Borrowed(&CLIENT),
     }
+}
+
+/// The owner of a key, unless that is the account of all clients.
+pub(crate) fn other_account(key: &KeyRef) -> Option<AccountId> {
+    Some(key.account).filter(|it| *it != caller(None).account)
 }
 
 fn new_caller(account: Option<AccountId>) -> Caller {

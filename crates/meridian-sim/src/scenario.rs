@@ -4,8 +4,8 @@
 mod drawn;
 mod fit;
 mod perform;
+mod seeding;
 mod tasks;
-mod view;
 
 pub use fit::Refusal;
 pub(crate) use perform::world_with_keys;

@@ -4,13 +4,15 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use meridian_kms::Response;
+use meridian_kms::{KeyRef, Response};
+use meridian_scenario::key_name::KeyName;
 use meridian_scenario::{Bindings, Call, CallEnd, Ending};
 
 use crate::client::PendingCall;
 use crate::event::Event;
 use crate::group::NODES;
 use crate::planned_call::PlannedCall;
+use crate::planning::caller;
 use crate::world::World;
 use crate::wrapping;
 
@@ -21,8 +23,6 @@ const PATIENCE_MS: i64 = 10_000;
 #[derive(Default)]
 pub(crate) struct Stage {
     pub(crate) bindings: Bindings,
-    /// The names of keys that were created and are not in the view yet.
-    pub(crate) created: Vec<String>,
     /// Calls that have not ended.
     pub(crate) acts: BTreeMap<u64, Act>,
     /// What has ended and not been told to the performance.
@@ -61,7 +61,7 @@ impl World {
         };
         // One client for each node, so that its session has an order.
         let client = self.clients.all.len() + place.0 * NODES + place.1;
-        let judged = self.is_for_the_judge(&call);
+        let judged = self.is_for_the_judge(place.0, &call);
         let id = match judged {
             true => self.invoke(client, &planned, place),
             false => self.begin_call(place.0, place.1, planned.request.clone()),
@@ -70,7 +70,6 @@ impl World {
         self.after(PATIENCE_MS, Event::ClientTimeout(id));
         let waiting = PendingCall {
             disturbed: self.undisturbed(place.0),
-            call: id,
             planned,
             place,
             tries: 1,
@@ -91,29 +90,34 @@ impl World {
         call: &Call,
         token: Option<Bytes>,
     ) -> Result<PlannedCall, String> {
-        let key = call.key().and_then(|name| self.stage.bindings.key(name));
+        let key = call.key().and_then(|name| self.key_named(region, name));
         let mut planned = PlannedCall {
-            key,
+            key: key.filter(|_| call.creates().is_none()),
+            by: self.stage.bindings.owner(call, self.names[region].as_str()),
             words: call.about(),
             reserved: true,
             ..PlannedCall::new(self.stage.bindings.request(call)?)
         };
         match call {
-            Call::Create { .. } => planned.key = None,
             Call::Import {
+                key: name,
                 material: number,
                 expires_after,
                 ..
             } => {
                 let key = key.ok_or("an import must refer to an existing key")?;
-                let id = self.material_id(region, &key, *number);
-                self.stage.bindings.add_material(key, id, *number);
+                // The response to an import gives the ID of a seed's material.
+                let is_seeded = self.stage.bindings.seeded_material(name, *number).is_some();
+                if !is_seeded {
+                    let id = self.material_id(region, &key, *number);
+                    self.stage.bindings.add_material(key, id, *number);
+                }
                 if token.is_some() {
                     let valid_to = expires_after.map(|span| self.expiry(region, span.ms()));
-                    let wrapped = wrapping::wrap(&wrapping::material(*number));
                     let bindings = &self.stage.bindings;
+                    let wrapped = wrapping::wrap_secret(&bindings.material(name, *number));
                     planned.request = bindings.import_request(call, token, wrapped, valid_to)?;
-                    planned.bytes = Some(*number);
+                    planned.bytes = (!is_seeded).then_some(*number);
                 }
             }
             Call::Encrypt { by: Some(by), .. } => {
@@ -130,8 +134,23 @@ impl World {
         Ok(planned)
     }
 
+    /// The key that a step names. One alias can point to different keys in different regions.
+    fn key_named(&self, region: usize, name: &str) -> Option<KeyRef> {
+        let bound = self
+            .stage
+            .bindings
+            .key_in(name, self.names[region].as_str())?;
+        if !KeyName::of(name).is_alias() {
+            return Some(bound);
+        }
+        let state = self.groups[region].agreed();
+        state
+            .meant(&caller(Some(bound.account)), name)
+            .or(Some(bound))
+    }
+
     /// A decryption under another key than the ciphertext's is meant to fail.
-    fn is_for_the_judge(&self, call: &Call) -> bool {
+    fn is_for_the_judge(&self, region: usize, call: &Call) -> bool {
         let Call::Decrypt {
             ciphertext,
             key: Some(key),
@@ -141,7 +160,7 @@ impl World {
         };
         let bindings = &self.stage.bindings;
         let made_by = bindings.ciphertext(ciphertext).ok().map(|(key, _)| *key);
-        made_by == bindings.key(key)
+        made_by == self.key_named(region, key)
     }
 
     /// A client of the scenario gives up waiting.
@@ -180,9 +199,6 @@ impl World {
                     _ => None,
                 };
                 let answer = self.stage.bindings.answered(&act.call, &response);
-                if let Call::Create { key, .. } = &act.call {
-                    self.stage.created.push(key.clone());
-                }
                 if act.judged {
                     self.succeeded(call, &act.waiting, response, &served.staleness);
                 }

@@ -5,6 +5,7 @@
 
 use std::sync::OnceLock;
 
+use bytes::Bytes;
 use memchr::memmem::Finder;
 use meridian_crypto::{ImportToken, WrappingKey};
 use meridian_scenario::request::CANARY;
@@ -31,6 +32,11 @@ pub fn wrapping_key() -> &'static WrappingKey {
 pub fn wrap(bytes: &[u8]) -> Vec<u8> {
     let masked = bytes.iter().map(|byte| byte ^ MASK);
     MARK.iter().copied().chain(masked).collect()
+}
+
+/// The same for material from a seed file. The mask hides nothing, so the result is wiped.
+pub(crate) fn wrap_secret(bytes: &[u8]) -> Bytes {
+    Bytes::from_owner(Zeroizing::new(wrap(bytes)))
 }
 
 /// Undoes [`wrap`], in the place of [`ImportToken::unwrap`].

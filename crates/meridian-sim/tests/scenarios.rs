@@ -82,6 +82,7 @@ fn busy_stories_keep_every_promise() {
 #[test]
 fn a_trace_and_a_history_change_nothing() {
     let wanted = RunOptions {
+        seed_file: None,
         trace: true,
         history: true,
         seed: Some(1),
@@ -104,12 +105,14 @@ fn what_is_not_as_expected_is_named() {
          - {step: probe, at: 2s, probe: {command: [\"true\"]}}\n",
         1,
     );
+    let actual = "eu-central-1: key_state Enabled, current_material 2; eu-west-1: no key; \
+                  us-east-1: key_state Enabled, current_material 2";
     assert_eq!(
         outcome.unmet,
         [
             "step rotate: expected ok, got KMSInvalidStateException",
-            "step wrong: the condition is false",
-            "step late: never started"
+            &format!("step wrong: the condition is false ({actual})"),
+            &format!("step late: never started ({actual})")
         ]
     );
     let probe = outcome.steps.iter().find(|it| it.step == "probe").unwrap();

@@ -107,7 +107,7 @@ impl Replays for Gallery {
         let about = (&*again, Some(replay.page));
         Ok(report(
             &performed,
-            (&cases, &Extras::simulated(&scenario, &performed)),
+            (&cases, &Extras::simulated(&performed)),
             about,
             meridian_report::html,
         ))

@@ -8,7 +8,7 @@ use meridian_harness::{Control, Event, OnEvent};
 use meridian_scenario::{CallEnd, Ending, StepRecord};
 
 use crate::activity::{self, Activity};
-use crate::console::{Console, bad, bold, dim, good};
+use crate::console::{Console, bad, bold, counted, dim, good};
 use crate::span;
 
 /// Which steps of a scenario are printed.
@@ -75,6 +75,7 @@ pub fn print_step(console: Console, step: &StepRecord, steps: Steps) {
                 start(step),
                 terminal(&summary(step))
             ));
+            print_state(console, step, 12);
         }
         return;
     };
@@ -85,12 +86,26 @@ pub fn print_step(console: Console, step: &StepRecord, steps: Steps) {
         return lines.for_each(|line| console.say(format!("   {}", dim(line))));
     }
     console.say(format!("  {mark} {say}"));
-    match &step.ending {
-        Ending::Shown(text) => text
-            .lines()
-            .for_each(|line| console.say(format!("    {line}"))),
-        Ending::Call(CallEnd::Error { message, .. }) => console.say(format!("    {message}")),
-        _ => {}
+    print_state(console, step, 4);
+    if let Ending::Call(CallEnd::Error { message, .. }) | Ending::Failed(message) = &step.ending {
+        console.say(format!("    {message}"));
+    }
+}
+
+/// Prints what a `show` or a failed check found in each region, and how often the step was repeated.
+fn print_state(console: Console, step: &StepRecord, indent: usize) {
+    let print = |line: &str| console.say(format!("{:indent$}{line}", ""));
+    if let Ending::Shown(text) = &step.ending {
+        text.lines().for_each(print);
+    }
+    for (region, value) in &step.actual {
+        print(&format!("{region}: {value}"));
+    }
+    if let Some(repeats) = step.repeats {
+        print(&format!(
+            "{} had the same result",
+            counted(repeats as usize, "later run")
+        ));
     }
 }
 
@@ -105,7 +120,9 @@ fn summary(step: &StepRecord) -> String {
     match (step.met, &step.expected, &step.ending) {
         (Some(false), Some(expected), _) => format!("{line} (expected {expected})"),
         (Some(true), _, Ending::Call(CallEnd::Error { .. })) => format!("{line}, as expected"),
-        (_, _, Ending::Done | Ending::Held(true)) => format!("{}: {}", step.step, step.action),
+        (_, _, Ending::Done | Ending::Held(true) | Ending::Shown(_)) => {
+            format!("{}: {}", step.step, step.action)
+        }
         _ => line,
     }
 }

@@ -2,6 +2,7 @@
 
 use meridian_crypto::{KeySpec, Material};
 use meridian_input::document::Located;
+use meridian_scenario::Origin;
 use meridian_scenario::seed::{SecretText, SeedError, SeededKey, SeededMaterial};
 use zeroize::Zeroizing;
 
@@ -27,11 +28,13 @@ pub fn convert(kind: Kind, entry: &Entry, place: &Placement<'_>) -> Result<Seede
         error_at(&metadata.key_id, why)
     })?;
     let origin = match &metadata.origin {
-        None => "AWS_KMS",
-        Some(it) if ["AWS_KMS", "EXTERNAL"].contains(&it.value.as_str()) => &it.value,
-        Some(it) => return Err(error_at(it, "Origin must be AWS_KMS or EXTERNAL")),
+        None => Origin::Generated,
+        Some(it) => it
+            .value
+            .parse()
+            .map_err(|_| error_at(it, "Origin must be AWS_KMS or EXTERNAL"))?,
     };
-    let is_imported = origin == "EXTERNAL";
+    let is_imported = origin == Origin::External;
     let (spec, mut materials) = match kind {
         Kind::Aes => (KeySpec::SymmetricDefault, backing_keys(entry, is_imported)?),
         Kind::Rsa | Kind::Ecc => {
@@ -41,13 +44,15 @@ pub fn convert(kind: Kind, entry: &Entry, place: &Placement<'_>) -> Result<Seede
         }
     };
     Ok(SeededKey {
-        id,
-        account: place.account.to_string(),
+        name: None,
+        id: Some(id),
+        multi_region: None,
+        account: Some(place.account.to_string()),
         region: place.region.clone(),
         replicas: Vec::new(),
-        spec: spec.name().to_owned(),
-        usage: usage(kind, entry)?.to_owned(),
-        origin: origin.to_owned(),
+        spec: Some(spec.name().to_owned()),
+        usage: Some(usage(kind, entry)?.to_owned()),
+        origin,
         description: metadata.description.clone().unwrap_or_default(),
         tags: Default::default(),
         policy: None,

@@ -3,7 +3,6 @@
 use meridian_client::{CallFailed, Cluster, Region};
 use meridian_kms::{Response, Timestamp};
 use meridian_proto::v1::GetClockRequest;
-use meridian_scenario::request::material;
 use meridian_scenario::{Call, CallEnd, import};
 
 use super::state::RunState;
@@ -55,14 +54,15 @@ async fn answer(
     region: &Region,
     call: &Call,
 ) -> Result<Response, Stopped> {
-    let request = state.bindings().request(call)?;
-    if let Call::Encrypt { by: Some(by), .. } = call {
-        let region = region.asked_by(by).map_err(|error| error.to_string())?;
-        return Ok(region.call(&request).await?);
-    }
+    let request = state.with_bindings(|it| it.request(call))?;
+    let caller = state.caller(call, region.name());
+    let as_caller = caller.map(|account| region.asked_by(&account.to_string()));
+    let as_caller = as_caller.transpose().map_err(|error| error.to_string())?;
+    let region = as_caller.as_ref().unwrap_or(region);
     let response = region.call(&request).await?;
     let (
         Call::Import {
+            key,
             material: number,
             expires_after,
             ..
@@ -72,14 +72,15 @@ async fn answer(
     else {
         return Ok(response);
     };
-    let wrapped = import::wrap(parameters, &material(*number)).map_err(|it| it.to_string())?;
+    let material = state.with_bindings(|it| it.material(key, *number));
+    let wrapped = import::wrap(parameters, &material).map_err(|it| it.to_string())?;
     let valid_to = match expires_after {
         None => None,
         Some(span) => Some(now(cluster, region.name()).await?.plus_ms(span.ms())),
     };
     let token = parameters.import_token.clone();
-    let bindings = state.bindings();
-    let request = bindings.import_request(call, token, wrapped, valid_to)?;
+    let request =
+        state.with_bindings(|it| it.import_request(call, token, wrapped.into(), valid_to))?;
     Ok(region.call(&request).await?)
 }
 

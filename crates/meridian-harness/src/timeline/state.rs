@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use meridian_kms::Response;
+use meridian_kms::{AccountId, Response};
 use meridian_proto::v1::KeySetState;
+use meridian_scenario::seed::{Authorization, Seed};
 use meridian_scenario::view::KeyView;
 use meridian_scenario::{Answer, Bindings, Call, Progress, View};
 use tokio::sync::watch;
+
+use crate::app::env_var;
 
 /// Shared by all tasks of a run.
 #[derive(Clone, Default)]
@@ -20,6 +23,8 @@ pub struct RunState {
 #[derive(Default)]
 struct Inner {
     bindings: Bindings,
+    /// Whether steps call as the principal of their credentials, whoever owns the key.
+    keeps_caller: bool,
     /// What a region said last of a key.
     states: BTreeMap<(String, String), KeySetState>,
     progress: Progress,
@@ -68,6 +73,34 @@ impl RunState {
         self.inner().bindings.clone()
     }
 
+    /// The same without a copy.
+    pub(crate) fn with_bindings<T>(&self, work: impl FnOnce(&mut Bindings) -> T) -> T {
+        work(&mut self.inner().bindings)
+    }
+
+    /// Lets steps name the keys of a seed file.
+    pub(crate) fn add_seed(&self, seed: Arc<Seed>) -> anyhow::Result<()> {
+        let directory = seed.directory()?;
+        let is_principal =
+            env_var(&["AWS_ACCESS_KEY_ID"]).is_some_and(|id| directory.access_key(&id).is_some());
+        let mut inner = self.inner();
+        inner.keeps_caller = is_principal || seed.authorization == Authorization::Enforced;
+        inner.bindings.add_seed(seed);
+        Ok(())
+    }
+
+    /// The account that makes a call, if it is not that of the run's credentials.
+    pub(crate) fn caller(&self, call: &Call, region: &str) -> Option<AccountId> {
+        if let Call::Encrypt { by: Some(by), .. } = call {
+            return by.parse().ok();
+        }
+        let inner = self.inner();
+        inner
+            .bindings
+            .owner(call, region)
+            .filter(|_| !inner.keeps_caller)
+    }
+
     /// Keeps what an answer defines, and gives what it says.
     pub fn answered(&self, call: &Call, response: &Response) -> Answer {
         let answer = self.inner().bindings.answered(call, response);
@@ -89,7 +122,7 @@ impl RunState {
         }
     }
 
-    /// What predicates look at.
+    /// What the streams of a remote cluster have shown.
     pub fn view(&self) -> View {
         let inner = self.inner();
         let mut view = View::default();

@@ -65,7 +65,7 @@ impl TaskContext {
                 workload::work(&self.state, &cluster.client, &self.regions, &it).await;
             }
             Task::Fault(fault) => {
-                let fault = self.state.bindings().fault(fault);
+                let fault = self.state.with_bindings(|it| it.fault(fault));
                 match trigger {
                     Some(call) => cluster.add_fault(with_key_of(call, fault)).await?,
                     None => self.faults.lock().await.add_fault(fault).await?,

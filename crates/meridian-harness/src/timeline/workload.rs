@@ -1,14 +1,17 @@
 //! Workload: clients in the background, each with keys of its own.
 
 use meridian_client::{Cluster, Region};
-use meridian_scenario::scenario::{Mix, Origin, Workload};
-use meridian_scenario::{Call, CallEnd};
+use meridian_scenario::scenario::{Mix, Workload};
+use meridian_scenario::{Call, CallEnd, Origin};
 
 use super::calls;
 use super::state::RunState;
 
 /// Days that a replica waits for its deletion.
 const WAITING_DAYS: i32 = 7;
+
+/// A client reuses the names of its ciphertexts, so that the run keeps only this many.
+const CIPHERTEXTS_KEPT: u32 = 16;
 
 /// Lets the clients work until all operations are done. How a call ends is the
 /// judge's to look at.
@@ -53,7 +56,10 @@ fn create(key: &str) -> Call {
 /// The next call of a client, and its region. Every round encrypts somewhere,
 /// decrypts elsewhere and looks; in between comes what the mix is about.
 fn next(key: &str, mix: Mix, turn: u32, regions: &[Region]) -> (usize, Call) {
-    let (round, place) = (turn / 6, turn as usize / 6 % regions.len());
+    let (round, place) = (
+        turn / 6 % CIPHERTEXTS_KEPT,
+        turn as usize / 6 % regions.len(),
+    );
     let other = (place + 1) % regions.len();
     let (name, ciphertext) = (|| key.to_owned(), format!("{key}-{round}"));
     let to = || regions[other].name().to_owned();

@@ -63,6 +63,14 @@ impl CallInterceptor {
         Some(self.regions.local(region)?.pick()?.node().view.applied())
     }
 
+    /// The state at a region's leader. Another node may be behind, or still replay its log.
+    pub fn leader_state_of(&self, region: &RegionName) -> Option<Arc<Region>> {
+        let kms = self.regions.local(region)?.pick()?;
+        kms.node()
+            .leads_in_term()
+            .map(|_| kms.node().view.applied())
+    }
+
     /// Calls a region as the root user of an account. A history says that it was no client. A
     /// rotation takes no time, and is over when this returns.
     ///

@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
 use meridian_crypto::Vault;
 use meridian_kms::{KeyRef, RegionName, SeedDigest};
-use meridian_scenario::seed::{Seed, SeededGrant, SeededKey, SeededMaterial};
+use meridian_scenario::key::KeyGrant;
+use meridian_scenario::seed::{Seed, SeededKey, SeededMaterial};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -20,15 +20,18 @@ pub fn entries_of<'a>(seed: &'a Seed, region: &RegionName) -> impl Iterator<Item
 }
 
 /// What a region records once it has applied this entry.
-pub fn record_of(key: &SeededKey) -> anyhow::Result<(KeyRef, SeedDigest)> {
+pub fn record_of(key: &SeededKey) -> (KeyRef, SeedDigest) {
     // All fields, so that the compiler reports a new one.
     let SeededKey {
-        id,
-        account,
+        // These identify the key.
+        name: _,
+        id: _,
+        account: _,
+        multi_region: _,
         region,
         replicas,
-        spec,
-        usage,
+        spec: _,
+        usage: _,
         origin,
         description,
         tags,
@@ -46,9 +49,9 @@ pub fn record_of(key: &SeededKey) -> anyhow::Result<(KeyRef, SeedDigest)> {
     let mut meaning = json!({
         "region": region,
         "replicas": BTreeSet::from_iter(replicas),
-        "spec": spec,
-        "usage": usage,
-        "origin": origin,
+        "spec": key.spec(),
+        "usage": key.usage(),
+        "origin": origin.as_str(),
         "description": description,
         "tags": tags,
         "policy": policy,
@@ -61,8 +64,7 @@ pub fn record_of(key: &SeededKey) -> anyhow::Result<(KeyRef, SeedDigest)> {
     });
     meaning.sort_all_objects();
     let digest = hex::encode(&Sha256::digest(meaning.to_string())[..16]);
-    let account = account.parse().context("an account was checked")?;
-    Ok((KeyRef { account, id: *id }, SeedDigest(digest)))
+    (key.reference(), SeedDigest(digest))
 }
 
 /// The public IDs stand for the secret bytes.
@@ -70,15 +72,15 @@ fn material_ids(key: &SeededKey, materials: &[SeededMaterial]) -> Value {
     let describe = |material: &SeededMaterial| {
         let id = key
             .read(material)
-            .map(|it| Vault::seeded_material_id(&key.id, &it).to_string());
+            .map(|it| Vault::seeded_material_id(&key.id(), &it).to_string());
         let regions: BTreeSet<_> = key.regions().filter(|it| material.is_for(it)).collect();
         json!([id, regions])
     };
     materials.iter().map(describe).collect()
 }
 
-fn named_grant(grant: &SeededGrant) -> (&String, Value) {
-    let SeededGrant {
+fn named_grant(grant: &KeyGrant) -> (&String, Value) {
+    let KeyGrant {
         name,
         grantee,
         retiring,

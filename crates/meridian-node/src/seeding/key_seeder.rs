@@ -14,12 +14,12 @@ use meridian_proto::v1::{
     RotateKeyOnDemandRequest,
 };
 use meridian_scenario::call::ImportType;
-use meridian_scenario::import;
 use meridian_scenario::seed::{SeededKey, SeededMaterial};
+use meridian_scenario::{import, key_requests};
 use meridian_serving::Views as _;
 use tokio::sync::Mutex;
 
-use crate::seeding::{seed_check, seed_requests};
+use crate::seeding::seed_check;
 use crate::serving::kms::NodeKms;
 use crate::serving::operator;
 
@@ -120,7 +120,7 @@ impl KeySeeder<'_> {
     }
 
     fn warn(&self, why: &str) {
-        let (region, key) = (self.region(), self.key.id);
+        let (region, key) = (self.region(), self.key.id());
         tracing::warn!(%region, %key, why, "keeping a change to a key of the seed file");
     }
 
@@ -145,7 +145,7 @@ impl KeySeeder<'_> {
     fn reference(&self) -> KeyRef {
         KeyRef {
             account: self.account,
-            id: self.key.id,
+            id: self.key.id(),
         }
     }
 
@@ -174,14 +174,14 @@ impl KeySeeder<'_> {
 
     async fn create(&self) -> anyhow::Result<()> {
         let key = self.key;
-        let given = key.materials.first().filter(|_| key.origin == "AWS_KMS");
+        let given = key.materials.first().filter(|_| !key.is_external());
         let chosen = || {
             Some(Chosen {
-                id: key.id,
+                id: key.id(),
                 material: given.and_then(|given| key.read(given)),
             })
         };
-        let request = Request::CreateKey(seed_requests::create_key(key));
+        let request = Request::CreateKey(key_requests::create_key(key));
         let _alone = match request.takes_long() {
             true => Some(self.long_plan.lock().await),
             false => None,
@@ -192,17 +192,17 @@ impl KeySeeder<'_> {
 
     /// Material that comes to this region by import.
     fn imported(&self) -> impl Iterator<Item = &SeededMaterial> {
-        let external = self.key.origin == "EXTERNAL";
+        let external = self.key.is_external();
         let materials = self.key.materials.iter();
         materials.filter(move |it| external && it.is_for(self.region()))
     }
 
     async fn import(&self, material: &SeededMaterial) -> anyhow::Result<()> {
         let bytes = material.decode().context("material was checked")?;
-        let key_id = self.key.id.to_string();
+        let key_id = self.key.id().to_string();
         let read = self.key.read(material).context("material was checked")?;
         let vault = self.kms.vault();
-        let ids = vault.possible_material_ids(&self.key.id, &read);
+        let ids = vault.possible_material_ids(&self.key.id(), &read);
         let knows = |key: &Key| key.shared.materials.iter().any(|it| ids.contains(&it.id));
         let is_primary = *self.region() == self.key.region;
         let key = match self.until(|key| is_primary || knows(key)).await {
@@ -245,7 +245,7 @@ impl KeySeeder<'_> {
         let request = Request::ImportKeyMaterial(request);
         let chosen = || {
             Some(Chosen {
-                id: self.key.id,
+                id: self.key.id(),
                 material: None,
             })
         };
@@ -255,7 +255,7 @@ impl KeySeeder<'_> {
     }
 
     async fn rotate(&self) -> anyhow::Result<()> {
-        let (id, vault) = (self.key.id, self.kms.vault());
+        let (id, vault) = (self.key.id(), self.kms.vault());
         let key_id = Some(id.to_string());
         for material in &self.key.rotated_to {
             let key = self.until(|it| it.shared.rotation.is_none()).await?;
@@ -298,7 +298,7 @@ impl KeySeeder<'_> {
                 {
                     continue;
                 }
-                let request = seed_requests::replicate_key(self.key, replica);
+                let request = key_requests::replicate_key(self.key, self.key.id(), replica);
                 let what = || format!("replicating it to {replica}");
                 self.call(Request::ReplicateKey(request), what).await?;
             }
@@ -317,7 +317,7 @@ impl KeySeeder<'_> {
                     "the grant {name} already exists in {region} with different properties"
                 )))?,
                 None => {
-                    let request = seed_requests::create_grant(self.key, grant);
+                    let request = key_requests::create_grant(self.key.id(), grant);
                     let what = || format!("creating the grant {name}");
                     self.call(Request::CreateGrant(request), what).await?;
                 }
@@ -336,7 +336,7 @@ impl KeySeeder<'_> {
                 }
                 let request = CreateAliasRequest {
                     alias_name: Some(name.to_owned()),
-                    target_key_id: Some(self.key.id.to_string()),
+                    target_key_id: Some(self.key.id().to_string()),
                 };
                 let what = || format!("creating {name} in {}", self.region());
                 self.call(Request::CreateAlias(request), what).await?;

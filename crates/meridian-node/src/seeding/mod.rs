@@ -5,4 +5,3 @@ mod key_seeder;
 pub mod progress;
 mod region_seeder;
 mod seed_check;
-mod seed_requests;

@@ -82,7 +82,7 @@ async fn put_one(
     seeded: &Seeded,
     long_plan: &Mutex<()>,
 ) -> anyhow::Result<()> {
-    let (reference, digest) = record_of(key)?;
+    let (reference, digest) = record_of(key);
     let recorded = seeded.keys.get(&reference);
     if recorded == Some(&digest) {
         return Ok(());
@@ -95,7 +95,7 @@ async fn put_one(
         long_plan,
     };
     seeder.put().await.with_context(|| FailedKey {
-        id: key.id,
+        id: key.id(),
         is_replica: key.region != kms.node().region,
     })?;
     let step = SeedStep::Key {

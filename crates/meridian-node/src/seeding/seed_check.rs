@@ -4,7 +4,8 @@ use anyhow::ensure;
 use meridian_crypto::Vault;
 use meridian_kms::identity::is_seeded_policy;
 use meridian_kms::{Grant, Key, RegionName, Role};
-use meridian_scenario::seed::{SeededGrant, SeededKey};
+use meridian_scenario::key::KeyGrant;
+use meridian_scenario::seed::SeededKey;
 
 /// Compares the properties that no request can change.
 ///
@@ -18,9 +19,9 @@ pub fn check_immutable(
 ) -> anyhow::Result<()> {
     let shared = &found.shared;
     let properties = [
-        ("spec", shared.spec.name() == key.spec),
-        ("usage", shared.usage.name() == key.usage),
-        ("origin", shared.origin.name() == key.origin),
+        ("spec", shared.spec.name() == key.spec()),
+        ("usage", shared.usage.name() == key.usage()),
+        ("origin", shared.origin.name() == key.origin.as_str()),
         ("key material", has_given_material(key, found, vault)),
     ];
     ensure_same(&properties, region)
@@ -59,10 +60,10 @@ pub fn has_changed_state(key: &SeededKey, found: &Key, vault: &Vault) -> bool {
     let shared = &found.shared;
     let given = key.materials.iter().filter_map(|it| key.read(it));
     let given: Vec<_> = given
-        .flat_map(|it| vault.possible_material_ids(&key.id, &it))
+        .flat_map(|it| vault.possible_material_ids(&key.id(), &it))
         .collect();
     let mut ids = shared.materials.iter().map(|it| &it.id);
-    let has_other_imports = key.origin == "EXTERNAL"
+    let has_other_imports = key.is_external()
         && matches!(found.role, Role::Primary { .. })
         && ids.any(|id| !given.contains(id) || found.sealed(id).is_none());
     !found.enabled
@@ -84,17 +85,17 @@ fn ensure_same(properties: &[(&str, bool)], region: &RegionName) -> anyhow::Resu
 
 /// An AWS_KMS key has the material that the seed gives; imports are told otherwise.
 fn has_given_material(key: &SeededKey, found: &Key, vault: &Vault) -> bool {
-    let given = key.materials.first().filter(|_| key.origin == "AWS_KMS");
+    let given = key.materials.first().filter(|_| !key.is_external());
     given.is_none_or(|given| {
         key.read(given).is_some_and(|material| {
-            let ids = vault.possible_material_ids(&key.id, &material);
+            let ids = vault.possible_material_ids(&key.id(), &material);
             ids.iter().any(|id| found.shared.material(id).is_some())
         })
     })
 }
 
 /// Compares a grant.
-pub fn is_same_grant(grant: &SeededGrant, found: &Grant) -> bool {
+pub fn is_same_grant(grant: &KeyGrant, found: &Grant) -> bool {
     let has_same_retiring = match (&found.retiring, &grant.retiring) {
         (Some(party), Some(arn)) => party.is_seeded_as(arn),
         (party, arn) => party.is_none() && arn.is_none(),

@@ -40,7 +40,7 @@ impl Origin {
         self.states = states_in(SNAPSHOT)?.unwrap_or_default();
         if let Some(seed) = &self.seed
             && let Some(seeded) = states_in(SEEDED)?
-            && is_result_of(seed, (&self.states, &seeded), regions)?
+            && is_result_of(seed, (&self.states, &seeded), regions)
         {
             (self.states, self.seed) = (seeded, None);
         }
@@ -50,23 +50,19 @@ impl Origin {
 }
 
 /// Whether this seed, and no other, has led from `before` to `after`.
-fn is_result_of(
-    seed: &Seed,
-    (before, after): (&States, &States),
-    regions: &[RegionName],
-) -> anyhow::Result<bool> {
+fn is_result_of(seed: &Seed, (before, after): (&States, &States), regions: &[RegionName]) -> bool {
     for region in regions {
         let records = |states: &States| states.get(region).map(|it| it.seeded().keys.clone());
         let mut expected = records(before).unwrap_or_default();
         for key in entries_of(seed, region) {
-            let (key, digest) = record_of(key)?;
+            let (key, digest) = record_of(key);
             expected.insert(key, digest);
         }
         if expected != records(after).unwrap_or_default() {
-            return Ok(false);
+            return false;
         }
     }
-    Ok(true)
+    true
 }
 
 /// Saves the snapshot that a new cluster starts from, and removes what a failed start has left.

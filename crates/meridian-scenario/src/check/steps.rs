@@ -7,9 +7,11 @@ use meridian_kms::{AccountId, ErrorCode};
 
 use super::{Check, command, requests};
 use crate::action::{Action, Heal, Probe};
-use crate::call::{Call, KeyName};
-use crate::condition::Condition;
+use crate::call::Call;
+use crate::condition::{CONTRADICTORY, Condition};
 use crate::expectation::{Expectation, code_and_part};
+use crate::key_name::KeyName;
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::request::other_request;
 use crate::step::{Step, Trigger};
 
@@ -166,7 +168,7 @@ impl<'a> Check<'a> {
             Call::Encrypt { key, by, token, .. } => {
                 if let Some(by) = by {
                     self.unless_ok(&[variant], account(by));
-                    if !matches!(KeyName::of(key), KeyName::Arn { .. }) {
+                    if KeyName::of(key).region.is_none() {
                         let what = "with `by`, the key must be given by ARN: write KEY@REGION";
                         self.wrong(&[variant], what);
                     }
@@ -243,6 +245,10 @@ impl<'a> Check<'a> {
                 &[field],
                 "`material_state` and `imported` require `material`",
             );
+        }
+        // Earlier versions accept it, and the check fails.
+        if condition.is_contradictory() && self.scenario.version >= VERSION_WITH_SHARED_KEYS {
+            self.wrong(&[field, "absent"], CONTRADICTORY);
         }
         if condition.absent && condition.regions.is_empty() {
             self.wrong(&[field], "`absent` requires `in`");

@@ -12,7 +12,7 @@ use crate::test_fault::{TestEffect, TestFault};
 impl Check<'_> {
     pub(super) fn tests(&mut self) {
         let scenario = self.scenario;
-        if scenario.names_tests() && scenario.version != VERSION_WITH_TESTS {
+        if scenario.names_tests() && scenario.version < VERSION_WITH_TESTS {
             let what = format!("`tests` and `test_faults` need version {VERSION_WITH_TESTS}");
             self.wrong(&["version"], what);
         }

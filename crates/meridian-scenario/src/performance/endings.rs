@@ -1,5 +1,9 @@
 //! How what was begun ends, and the record of it.
 
+use std::collections::BTreeMap;
+
+use meridian_input::limits::STEPS;
+
 use super::{Performance, Running};
 use crate::action::{Action, Heal};
 use crate::answer::CallEnd;
@@ -12,7 +16,10 @@ impl Performance {
         match self.running.remove(&id) {
             Some(Running::Setup(_)) if matches!(ending, Ending::Call(CallEnd::Ok(_))) => {}
             Some(Running::Setup(words)) => {
-                let what = ending.words();
+                let what = match ending {
+                    Ending::Call(CallEnd::Error { code, message }) => format!("{code}: {message}"),
+                    other => other.words(),
+                };
                 self.trouble = Some(format!("cannot create the initial keys: {words}: {what}"));
             }
             Some(Running::Step(index, record)) => self.step_ended(index, record, now_ms, ending),
@@ -36,6 +43,13 @@ impl Performance {
             self.steps_done += 1;
             self.reschedule_successors(index);
         }
+        if let Action::Call { call, .. } = &self.scenario.timeline[index].action
+            && let Some(key) = call.creates()
+            && ending != Ending::Call(CallEnd::Unknown)
+        {
+            self.unconfirmed_keys.remove(key);
+            self.check_all_conditions |= !matches!(ending, Ending::Call(CallEnd::Ok(_)));
+        }
         let met = match (&self.scenario.timeline[index].action, &ending) {
             (Action::Call { expect, .. }, Ending::Call(end)) => Some(expect.is_met_by(end)),
             (Action::Show { text, .. }, Ending::Shown(shown)) => {
@@ -46,10 +60,9 @@ impl Performance {
         self.note_end(record, now_ms, ending, met);
     }
 
-    fn note_end(&mut self, record: usize, now_ms: i64, ending: Ending, met: Option<bool>) {
+    fn note_end(&mut self, number: usize, now_ms: i64, ending: Ending, met: Option<bool>) {
         let ended_ms = self.since_zero(now_ms);
-        self.news.push(record);
-        let record = &mut self.records[record];
+        let record = self.record_mut(number);
         record.ended_ms = Some(ended_ms);
         record.met = met.or(match &ending {
             Ending::NotRun(_) => None,
@@ -65,6 +78,31 @@ impl Performance {
             | Ending::NeverDue => Some(false),
         });
         record.ending = ending;
+        if !self.merge_repeat(number) {
+            self.news.push(number);
+        }
+    }
+
+    /// Once there are as many records as a timeline can have steps, further runs of a step are only
+    /// counted, by their result. Returns whether this record was replaced by a count.
+    fn merge_repeat(&mut self, number: usize) -> bool {
+        let record = &self.records[&number];
+        if number < STEPS || record.time == 1 {
+            return false;
+        }
+        let result = (record.step.clone(), record.met, record.ending.words());
+        let summary = *self.summaries.entry(result).or_insert(number);
+        if summary != number {
+            self.records.remove(&number);
+            *self.record_mut(summary).repeats.get_or_insert(0) += 1;
+        }
+        summary != number
+    }
+
+    pub(super) fn record_mut(&mut self, number: usize) -> &mut StepRecord {
+        self.records
+            .get_mut(&number)
+            .expect("only a repeat that has ended is removed")
     }
 
     /// As the record counts.
@@ -85,8 +123,10 @@ impl Performance {
         for (index, record) in healed {
             let end_ms = self.steps[index].ended_ms.get_or_insert(now_ms);
             *end_ms = now_ms.min(*end_ms);
-            let end_ms = self.records[record].fault_ended_ms.get_or_insert(told_ms);
-            *end_ms = told_ms.min(*end_ms);
+            if let Some(record) = self.records.get_mut(&record) {
+                let end_ms = record.fault_ended_ms.get_or_insert(told_ms);
+                *end_ms = told_ms.min(*end_ms);
+            }
             self.reschedule_successors(index);
         }
     }
@@ -101,34 +141,41 @@ impl Performance {
         expected: Option<String>,
     ) -> usize {
         let began_ms = self.since_zero(now_ms);
-        self.records.push(StepRecord {
-            time,
-            began_ms: Some(began_ms),
-            ending: Ending::Unfinished,
-            expected,
-            ..untouched(step, action)
-        });
-        self.records.len() - 1
+        let number = self.next_record;
+        self.next_record += 1;
+        self.records.insert(
+            number,
+            StepRecord {
+                time,
+                began_ms: Some(began_ms),
+                ending: Ending::Unfinished,
+                expected,
+                ..untouched(step, action)
+            },
+        );
+        number
     }
 
     /// The record, in the order in which things began, and why the timeline
     /// could not begin. What never was due is at the end.
-    pub fn into_records(mut self) -> (Vec<StepRecord>, Option<String>) {
-        for (step, progress) in self.scenario.timeline.iter().zip(&self.steps) {
+    pub fn into_records(self) -> (Vec<StepRecord>, Option<String>) {
+        let mut records: Vec<StepRecord> = self.records.into_values().collect();
+        for (step, progress) in self.scenario.timeline.iter().zip(self.steps) {
             if progress.begun == 0 {
                 let mut record = untouched(&step.name, Some(&step.action));
                 if let Trigger::Before(call) = &step.trigger {
                     let why = format!("the application never called {call}");
                     (record.ending, record.met) = (Ending::NotRun(why), None);
                 }
-                self.records.push(record);
+                record.actual = progress.actual;
+                records.push(record);
             }
         }
         let unsettled = self.zero_ms.is_none().then(|| {
             let limit = self.scenario.time_limit;
             format!("the initial keys were not ready after {limit}")
         });
-        (self.records, self.trouble.or(unsettled))
+        (records, self.trouble.or(unsettled))
     }
 }
 
@@ -147,5 +194,7 @@ fn untouched(step: &str, action: Option<&Action>) -> StepRecord {
         ending: Ending::NeverDue,
         expected: None,
         met: Some(false),
+        actual: BTreeMap::new(),
+        repeats: None,
     }
 }

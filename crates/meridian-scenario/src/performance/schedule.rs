@@ -131,11 +131,11 @@ impl Performance {
     pub(super) fn check_conditions(&mut self, now_ms: i64, view: &View, keys: Option<&[String]>) {
         let all = || self.schedule.watchers.keys().cloned().collect();
         for key in keys.map_or_else(all, <[String]>::to_vec) {
+            let watchers = self.schedule.watchers.remove(&key).unwrap_or_default();
             let holds = |index: &usize| {
                 let trigger = &self.scenario.timeline[*index].trigger;
-                matches!(trigger, Trigger::When(condition) if condition.holds(view))
+                matches!(trigger, Trigger::When(condition) if self.evaluate(condition, view) == Ok(true))
             };
-            let watchers = self.schedule.watchers.remove(&key).unwrap_or_default();
             let (held, waiting): (Vec<_>, Vec<_>) = watchers.into_iter().partition(holds);
             if !waiting.is_empty() {
                 self.schedule.watchers.insert(key, waiting);

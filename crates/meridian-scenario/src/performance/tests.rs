@@ -37,6 +37,7 @@ fn seen(state: &str) -> View {
     let regions = BTreeMap::from([("us-east-1".to_owned(), key)]);
     View {
         keys: BTreeMap::from([("orders".to_owned(), regions)]),
+        ..View::default()
     }
 }
 

@@ -148,11 +148,3 @@ impl Account {
         format!("arn:{partition}:sts::{id}:assumed-role/{role}/{session}")
     }
 }
-
-/// A policy as JSON text, however the file has it.
-pub(crate) fn policy_text(policy: &Value) -> String {
-    match policy {
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
-}

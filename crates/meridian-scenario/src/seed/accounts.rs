@@ -7,8 +7,9 @@ use meridian_kms::AccountId;
 use meridian_kms::identity::{Account as IamAccount, Entity, Kind};
 use serde_json::{Value, json};
 
+use crate::key_rules::policy_text;
 use crate::seed::Seed;
-use crate::seed::account::{Account, Role, User, policy_text};
+use crate::seed::account::{Account, Role, User};
 
 /// How long a session of a role may last, in seconds.
 const SESSION_SECONDS_MAX: u32 = 3600;

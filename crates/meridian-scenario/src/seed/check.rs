@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use meridian_crypto::KeySpec;
-use meridian_iam::PolicyDocument;
 use meridian_input::limits::KEYS;
-use meridian_kms::{AccountId, RegionName};
 
 use crate::check::MistakeAt;
-use crate::key_rules::{check_alias, check_spec_and_usage};
+use crate::key_rules::{check_account, check_alias, check_spec_and_usage};
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::seed::Seed;
 use crate::seed::key::SeededKey;
 
@@ -34,12 +33,22 @@ pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
         let what = format!("{} keys are more than the limit of {KEYS}", seed.keys.len());
         return Err((vec!["keys".into()], what));
     }
+    let mut names = BTreeSet::new();
     let (mut keys, mut aliases) = (BTreeSet::new(), BTreeSet::new());
     for (index, key) in seed.keys.iter().enumerate() {
         let wrong = |field, what| at("keys", index, field, what);
-        check_key(key).map_err(|(field, what)| wrong(field, format!("key {}: {what}", key.id)))?;
-        if !keys.insert(key.id) {
-            return Err(wrong("id", format!("duplicate key {}", key.id)));
+        let label = key.name.clone().or(key.id.map(|id| id.to_string()));
+        let label = label.unwrap_or_else(|| (index + 1).to_string());
+        check_key(key).map_err(|(field, what)| wrong(field, format!("key {label}: {what}")))?;
+        if key.name.as_ref().is_some_and(|name| !names.insert(name)) {
+            return Err(wrong("name", format!("duplicate key name {label:?}")));
+        }
+        if seed.version < VERSION_WITH_SHARED_KEYS && has_numbered_material(key) {
+            let what = format!("numbered key material needs version {VERSION_WITH_SHARED_KEYS}");
+            return Err(wrong("materials", what));
+        }
+        if !keys.insert(key.id()) {
+            return Err(wrong("id", format!("duplicate key {}", key.id())));
         }
         for (alias, region) in key.aliases.iter().flat_map(|alias| {
             let regions = key.regions();
@@ -56,28 +65,14 @@ pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
     Ok(())
 }
 
-fn check_account(id: &str) -> Result<(), String> {
-    let parsed = id.parse::<AccountId>().map(drop);
-    parsed.map_err(|_| format!("account ID {} must have 12 digits", id.escape_debug()))
+fn has_numbered_material(key: &SeededKey) -> bool {
+    key.materials.iter().any(|it| it.number.is_some())
 }
 
 /// An error has the field that is wrong.
 fn check_key(key: &SeededKey) -> Result<(), (&'static str, String)> {
-    check_account(&key.account).map_err(|what| ("account", what))?;
-    for account in &key.shared_with {
-        check_account(account).map_err(|what| ("shared_with", what))?;
-    }
-    if !key.replicas.is_empty() && !key.is_multi_region() {
-        let what = "the ID of a key with replicas must start with mrk-";
-        return Err(("id", what.into()));
-    }
-    let regions: BTreeSet<_> = key.regions().collect();
-    if regions.len() != key.replicas.len() + 1 {
-        let what = "a region is listed twice in `region` and `replicas`";
-        return Err(("replicas", what.into()));
-    }
-    if let Some(policy) = key.policy_text() {
-        PolicyDocument::parse(&policy).map_err(|error| ("policy", error.to_string()))?;
+    if let Some(mistake) = key.mistakes().into_iter().next() {
+        return Err(mistake);
     }
     for alias in &key.aliases {
         // Any other alias can be stored, and gets a warning if AWS would reject it.
@@ -86,24 +81,21 @@ fn check_key(key: &SeededKey) -> Result<(), (&'static str, String)> {
             check_alias(alias).map_err(|what| ("aliases", what))?;
         }
     }
-    if !["AWS_KMS", "EXTERNAL"].contains(&key.origin.as_str()) {
-        let origin = key.origin.escape_debug();
-        return Err((
-            "origin",
-            format!("unknown origin {origin}; use AWS_KMS or EXTERNAL"),
-        ));
-    }
     // An unknown spec would otherwise be reported as wrong key material.
-    let fit = check_spec_and_usage(Some(&key.spec), Some(&key.usage));
-    if KeySpec::from_name(&key.spec).is_some() {
-        check_materials(key, &regions).map_err(|what| ("materials", what))?;
+    let fit = check_spec_and_usage(Some(key.spec()), Some(key.usage()));
+    if KeySpec::from_name(key.spec()).is_some() {
+        check_materials(key).map_err(|what| ("materials", what))?;
     }
     fit.map_err(|what| ("spec", what))
 }
 
-fn check_materials(key: &SeededKey, regions: &BTreeSet<&RegionName>) -> Result<(), String> {
+fn check_materials(key: &SeededKey) -> Result<(), String> {
+    // A scenario rotates to its last material, while a seed's second one is pending.
+    if key.materials.len() > 1 && has_numbered_material(key) {
+        return Err("a seed file cannot rotate a key: list one number, or give `bytes` for the current and the pending key material".into());
+    }
     let most = match key.origin.as_str() {
-        "EXTERNAL" if key.spec == SYMMETRIC => MATERIALS_MAX,
+        "EXTERNAL" if key.spec() == SYMMETRIC => MATERIALS_MAX,
         _ => 1,
     };
     if key.materials.len() > most {
@@ -113,7 +105,7 @@ fn check_materials(key: &SeededKey, regions: &BTreeSet<&RegionName>) -> Result<(
     }
     for material in &key.materials {
         if key.read(material).is_none() {
-            return Err(match key.spec.as_str() {
+            return Err(match key.spec() {
                 SYMMETRIC => "the key material must be 32 bytes in base64".into(),
                 spec => format!("the key material is not a valid {spec} key in base64"),
             });
@@ -121,10 +113,13 @@ fn check_materials(key: &SeededKey, regions: &BTreeSet<&RegionName>) -> Result<(
         let Some(imported) = &material.regions else {
             continue;
         };
-        if key.origin != "EXTERNAL" {
+        if !key.is_external() {
             return Err("`regions` of key material requires `origin: EXTERNAL`".into());
         }
-        if let Some(region) = imported.iter().find(|it| !regions.contains(it)) {
+        if let Some(region) = imported
+            .iter()
+            .find(|it| key.regions().all(|own| own != *it))
+        {
             return Err(format!(
                 "the key material lists {region}, which is not a region of the key"
             ));

@@ -8,8 +8,9 @@ use meridian_iam::{
 };
 use serde_json::Value;
 
+use crate::key_rules::policy_text;
 use crate::seed::Seed;
-use crate::seed::account::{AccessKeyText, Account, Role, RoleSession, policy_text};
+use crate::seed::account::{AccessKeyText, Account, Role, RoleSession};
 use crate::seed::reading::SeedError;
 
 impl Seed {

@@ -1,83 +1,27 @@
-//! Keys, and key sets over regions.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! What only the keys of a seed file have: a fixed ID, and the bytes of their key material.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use meridian_crypto::{KeySpec, Material};
-use meridian_kms::{AccountId, KeyId, RegionName};
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::Value;
+use meridian_kms::{KeyId, KeyRef, RegionName};
+use schemars::{JsonSchema, Schema};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
-use crate::seed::account::policy_text;
+use crate::key::KeyDefinition;
+use crate::request::material;
 use crate::seed::secret_text::SecretText;
 
-/// A KMS key and its replica keys.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SeededKey {
-    /// The key ID: a UUID, or `mrk-` and 32 hex digits for a multi-Region key.
-    #[schemars(with = "String")]
-    pub id: KeyId,
-    /// The 12-digit ID of the account that owns the key, in quotes.
-    #[schemars(regex(pattern = r"^\d{12}$"))]
-    pub account: String,
-    /// The region of the key. For a multi-Region key, the region of the primary key.
-    #[schemars(with = "String")]
-    pub region: RegionName,
-    /// The regions of the replica keys. Requires an ID that starts with `mrk-`.
-    #[serde(default)]
-    #[schemars(with = "Vec<String>")]
-    pub replicas: Vec<RegionName>,
-    /// The `KeySpec`.
-    #[serde(default = "spec_default")]
-    pub spec: String,
-    /// The `KeyUsage`.
-    #[serde(default = "usage_default")]
-    pub usage: String,
-    /// The `Origin`: `AWS_KMS` or `EXTERNAL`.
-    #[serde(default = "origin_default")]
-    pub origin: String,
-    /// The description, in each of the key's regions.
-    #[serde(default)]
-    pub description: String,
-    /// The tags, in each of the key's regions.
-    #[serde(default)]
-    pub tags: BTreeMap<String, String>,
-    /// The key policy in each of the key's regions, as an object or a JSON string. Default: the
-    /// default key policy of AWS.
-    #[serde(default)]
-    pub policy: Option<Value>,
-    /// Aliases to create in each of the key's regions. Each starts with `alias/`.
-    #[serde(default)]
-    pub aliases: Vec<String>,
-    /// The key material: at most one entry, or two for a symmetric `EXTERNAL` key, where the first
-    /// is current and the second is pending rotation. An `AWS_KMS` key without an entry gets
-    /// generated key material.
-    #[serde(default)]
-    pub materials: Vec<SeededMaterial>,
-    /// The materials that an `AWS_KMS` key is rotated to, one after the other. Only a converted
-    /// seed of another emulator has any.
-    #[serde(skip)]
-    pub rotated_to: Vec<SeededMaterial>,
-    /// Whether automatic rotation is enabled; likewise.
-    #[serde(skip)]
-    pub rotates_automatically: bool,
-    /// Grants on the key. For a multi-Region key, on the primary key only.
-    #[serde(default)]
-    pub grants: Vec<SeededGrant>,
-    /// The IDs of the accounts that the key is shared with through AWS RAM, in each of its regions.
-    /// Put each ID in quotes.
-    #[serde(default)]
-    #[schemars(inner(regex(pattern = r"^\d{12}$")))]
-    pub shared_with: Vec<String>,
-}
+/// A key of a seed file.
+pub type SeededKey = KeyDefinition<SeededMaterial>;
 
-/// Key material.
+/// Key material: these fields, or a number that stands for 32 fixed bytes, as in a scenario.
 #[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, remote = "Self")]
+#[schemars(rename = "SeededMaterial", transform = allow_number)]
 pub struct SeededMaterial {
     /// The key material in base64: 32 bytes for a symmetric key, the bytes of an HMAC key, a PKCS#8
     /// private key for an RSA or elliptic curve key, or the seed of an ML-DSA or ML-KEM key.
@@ -87,67 +31,74 @@ pub struct SeededMaterial {
     #[serde(default)]
     #[schemars(with = "Option<Vec<String>>")]
     pub regions: Option<Vec<RegionName>>,
+    /// The number that the file gives instead of the fields.
+    #[serde(skip)]
+    pub(crate) number: Option<u64>,
 }
 
-/// A grant.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SeededGrant {
-    /// The grant name, which distinguishes it from the key's other grants.
-    pub name: String,
-    /// The ARN of the grantee principal.
-    pub grantee: String,
-    /// The ARN of the retiring principal.
-    #[serde(default)]
-    pub retiring: Option<String>,
-    /// The operations that the grant allows, such as `Encrypt`.
-    pub operations: Vec<String>,
-    /// The `EncryptionContextSubset` constraint: the encryption context must include these pairs.
-    #[serde(default)]
-    pub context_subset: BTreeMap<String, String>,
-    /// The `EncryptionContextEquals` constraint: the encryption context must be exactly these
-    /// pairs.
-    #[serde(default)]
-    pub context_equals: BTreeMap<String, String>,
+fn allow_number(schema: &mut Schema) {
+    schema.insert("type".into(), serde_json::json!(["object", "integer"]));
 }
 
-fn spec_default() -> String {
-    "SYMMETRIC_DEFAULT".into()
+impl<'de> Deserialize<'de> for SeededMaterial {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(NumberOrFields)
+    }
 }
 
-fn usage_default() -> String {
-    "ENCRYPT_DECRYPT".into()
-}
+struct NumberOrFields;
 
-fn origin_default() -> String {
-    "AWS_KMS".into()
+impl<'de> Visitor<'de> for NumberOrFields {
+    type Value = SeededMaterial;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("`{bytes: BASE64}`, or a number without quotes")
+    }
+
+    fn visit_u64<E>(self, number: u64) -> Result<SeededMaterial, E> {
+        Ok(SeededMaterial {
+            number: Some(number),
+            ..SeededMaterial::from_bytes(&material(number))
+        })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, fields: A) -> Result<SeededMaterial, A::Error> {
+        // The derived function, which `remote = "Self"` keeps out of the trait.
+        SeededMaterial::deserialize(MapAccessDeserializer::new(fields))
+    }
 }
 
 impl SeededKey {
-    /// Every region of the key, the primary's first.
-    pub fn regions(&self) -> impl Iterator<Item = &RegionName> {
-        std::iter::once(&self.region).chain(&self.replicas)
+    /// The given ID, or the one that its name has in every cluster. Stored keys depend on it.
+    pub fn id(&self) -> KeyId {
+        self.id.unwrap_or_else(|| {
+            let digest = Sha256::digest(self.name.as_deref().unwrap_or_default());
+            let parts = [0..4, 4..6, 6..8, 8..10, 10..16].map(|it| hex::encode(&digest[it]));
+            let text = match self.is_multi_region() {
+                true => format!("mrk-{}", parts.concat()),
+                false => parts.join("-"),
+            };
+            text.parse().expect("it has the form of a key ID")
+        })
     }
 
-    /// Is it the first of a key set?
-    pub fn is_multi_region(&self) -> bool {
-        self.id.to_string().starts_with("mrk-")
+    /// Its account and ID. The reader of the file has filled in a missing account.
+    pub fn reference(&self) -> KeyRef {
+        KeyRef {
+            account: self.owner().unwrap_or_default(),
+            id: self.id(),
+        }
     }
 
     /// Given material, as material of this key's spec; nothing if it is none.
     pub fn read(&self, given: &SeededMaterial) -> Option<Material> {
-        Material::read(KeySpec::from_name(&self.spec)?, &given.decode()?)
+        Material::read(KeySpec::from_name(self.spec())?, &given.decode()?)
     }
 
-    /// The accounts that it is shared with; nothing if one is none.
-    pub fn consumers(&self) -> Option<BTreeSet<AccountId>> {
-        let consumers = self.shared_with.iter();
-        consumers.map(|account| account.parse().ok()).collect()
-    }
-
-    /// The key policy as text, if the file has one.
-    pub fn policy_text(&self) -> Option<String> {
-        self.policy.as_ref().map(policy_text)
+    /// Each material with the number that steps use for it: its own, or its position from 1.
+    pub(crate) fn numbered_materials(&self) -> impl Iterator<Item = (u64, &SeededMaterial)> {
+        let materials = (1..).zip(self.materials.iter().chain(&self.rotated_to));
+        materials.map(|(position, it)| (it.number.unwrap_or(position), it))
     }
 }
 
@@ -157,6 +108,7 @@ impl SeededMaterial {
         SeededMaterial {
             bytes: SecretText::new(STANDARD.encode(bytes)),
             regions: None,
+            number: None,
         }
     }
 

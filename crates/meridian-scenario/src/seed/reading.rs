@@ -4,7 +4,9 @@
 
 use meridian_input::document::{Error, Node};
 use meridian_input::yaml;
+use meridian_kms::AccountId;
 
+use crate::key_version::{SEED_FIELDS, VERSION_WITH_SHARED_KEYS};
 use crate::seed::check;
 use crate::seed::{Seed, VERSION};
 
@@ -47,22 +49,32 @@ impl SeedError {
 /// # Errors
 /// The first mistake.
 pub fn read(text: &str) -> Result<Seed, SeedError> {
-    read_document(&yaml::parse(text)?)
+    read_document(&yaml::parse(text)?, AccountId::default())
 }
 
 /// The same from the parsed file.
 ///
 /// # Errors
 /// The first mistake.
-pub fn read_document(root: &Node) -> Result<Seed, SeedError> {
+pub fn read_document(root: &Node, default_account: AccountId) -> Result<Seed, SeedError> {
     let located = |path: &[String], what| SeedError::meaning(root.error_at(path, what).to_string());
     if let Some(Ok(version)) = root.get("version").map(Node::read::<u32>)
-        && version != VERSION
+        && ![VERSION, VERSION_WITH_SHARED_KEYS].contains(&version)
     {
-        let what = format!("unsupported version {version}; this release reads version {VERSION}");
+        let what = format!(
+            "unsupported version {version}; this release reads version {VERSION} and version {VERSION_WITH_SHARED_KEYS}"
+        );
         return Err(located(&["version".into()], what));
     }
-    let seed: Seed = root.read()?;
+    let mut seed: Seed = root.read()?;
+    if let Some(error) = SEED_FIELDS.mistakes(root, seed.version).next() {
+        return Err(error.into());
+    }
+    seed.default_account = default_account;
+    for key in &mut seed.keys {
+        key.account
+            .get_or_insert_with(|| default_account.to_string());
+    }
     check::check(&seed).map_err(|(path, what)| located(&path, what))?;
     // Principals, policies and access keys are checked by making use of them.
     seed.directory()?;

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use meridian_iam::{PolicyDocument, PolicyError};
 
-use crate::key_rules::{check_alias, key_variable};
+use crate::key_rules::{check_alias, key_variable, policy_text};
 use crate::seed::Seed;
-use crate::seed::account::policy_text;
 
 impl Seed {
     /// One line for each policy or alias that AWS would reject, and for each ambiguous variable.
@@ -16,8 +15,10 @@ impl Seed {
 
     fn alias_warnings(&self) -> Vec<String> {
         let (mut warnings, mut variables) = (Vec::new(), BTreeMap::new());
-        for (alias, id) in self.aliases() {
-            if let Err(why) = check_alias(alias) {
+        for (alias, id) in self.names_and_aliases() {
+            if alias.starts_with("alias/")
+                && let Err(why) = check_alias(alias)
+            {
                 warnings.push(format!("AWS would reject an alias of key {id}: {why}"));
             }
             let variable = key_variable(alias);
@@ -58,7 +59,7 @@ impl Seed {
         for key in &self.keys {
             if let Some(policy) = key.policy_text() {
                 let validated = PolicyDocument::validate(&policy);
-                check(format!("the policy of key {}", key.id), validated);
+                check(format!("the policy of key {}", key.id()), validated);
             }
         }
         warnings

@@ -54,7 +54,10 @@ impl Reference<'_> {
         assert!(definition.is_object(), "the schema has no type {name}");
         let table = match definition["oneOf"].as_array() {
             Some(variants) => self.variants(variants),
-            None if definition["type"] == "object" => self.fields(definition, order),
+            // Faults have a page of their own.
+            None if definition["properties"].is_object() && name != "ClusterFault" => {
+                self.fields(definition, order)
+            }
             None => String::new(),
         };
         format!("{}\n\n{table}", description(definition))

@@ -24,6 +24,7 @@ pub(super) struct PerformanceRecord {
     pub(super) steps: Vec<meridian_scenario::StepRecord>,
     pub(super) trouble: Option<String>,
     pub(super) began_ms: i64,
+    pub(super) key_names: Vec<(String, String)>,
 }
 
 /// Sums up.
@@ -59,6 +60,7 @@ pub(super) fn performed(scenario: &Scenario, report: Report, told: PerformanceRe
     };
     Performed {
         outcome: outcome.judged(scenario),
+        key_names: told.key_names,
         trace: report.trace,
         history: report.history,
     }

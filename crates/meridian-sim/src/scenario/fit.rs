@@ -20,6 +20,9 @@ pub enum Refusal {
     /// A call that needs more than regions.
     #[error("step {step}: custom key stores are not simulated; run on a live cluster")]
     KeyStore { step: String },
+    /// A key of the seed file that KMS rejects.
+    #[error("seeding key {key}: {what}")]
+    Seed { key: String, what: String },
     /// A fault that cannot be.
     #[error("step {step}: {what}")]
     Fault {

@@ -1,29 +1,34 @@
 //! From a scenario to its outcome.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use meridian_judge::History;
+use meridian_scenario::seed::{Seed, SeededKey};
+use meridian_scenario::view_tracker::ViewTracker;
 use meridian_scenario::{Action, Ending, Performance, Scenario, ScenarioResult};
 
 use super::drawn::{self, PerformanceRecord};
 use super::fit::{self, Refusal};
 use super::tasks::Lasting;
-use super::view::TrackedView;
 use crate::client::Clients;
 use crate::event::Event;
+use crate::group::Group;
 use crate::world::World;
 
 /// Time for a message between two regions without any fault, in milliseconds.
 const DISTANCE_MS: i64 = 40;
 
 /// What is wanted of a run.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct RunOptions {
     /// Another seed than the scenario's.
     pub seed: Option<u64>,
     /// The events in words.
     pub trace: bool,
     pub history: bool,
+    /// The keys that the regions start with. Its principals are not simulated.
+    pub seed_file: Option<Arc<Seed>>,
 }
 
 /// A scenario that was performed.
@@ -34,6 +39,8 @@ pub struct Performed {
     pub trace: Vec<String>,
     /// The history; empty unless it was wanted.
     pub history: History,
+    /// Pairs of a name in the scenario and a key ID.
+    pub key_names: Vec<(String, String)>,
 }
 
 /// Performs a scenario that was read and found right.
@@ -64,8 +71,16 @@ fn once(scenario: &Scenario, wanted: &RunOptions) -> Result<Performed, Refusal> 
     fit::check(scenario)?;
     let seed = wanted.seed.unwrap_or(scenario.seed);
     let mut world = world(scenario, seed, wanted);
-    let mut performance = Performance::new(scenario.clone());
-    world.play(&mut performance);
+    if let Some(seed_file) = &wanted.seed_file {
+        for key in &seed_file.keys {
+            world.seed_key(key).map_err(|what| Refusal::Seed {
+                key: key.id().to_string(),
+                what,
+            })?;
+        }
+        world.stage.bindings.add_seed(seed_file.clone());
+    }
+    let performance = world.play(scenario.clone());
     let began_ms = performance.zero_ms().unwrap_or_default();
     let (steps, trouble) = performance.into_records();
     if !world.judge.has_objected() {
@@ -73,7 +88,11 @@ fn once(scenario: &Scenario, wanted: &RunOptions) -> Result<Performed, Refusal> 
         world.run();
     }
     let faults = world.timeline.len();
+    let keys = world.stage.bindings.key_ids();
     let told = PerformanceRecord {
+        key_names: keys
+            .map(|(name, id)| (name.to_owned(), id.to_string()))
+            .collect(),
         steps,
         trouble,
         began_ms,
@@ -89,10 +108,10 @@ fn once(scenario: &Scenario, wanted: &RunOptions) -> Result<Performed, Refusal> 
 /// happened.
 pub(crate) fn world_with_keys(scenario: &Scenario) -> World {
     let mut world = world(scenario, scenario.seed, &RunOptions::default());
-    world.play(&mut Performance::new(Scenario {
+    world.play(Scenario {
         timeline: Vec::new(),
         ..scenario.clone()
-    }));
+    });
     world.heal();
     world.run();
     world
@@ -100,9 +119,15 @@ pub(crate) fn world_with_keys(scenario: &Scenario) -> World {
 
 fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
     let names = scenario.topology.regions.iter();
-    let names: Vec<_> = names
+    let mut names: Vec<_> = names
         .map(|name| name.parse().expect("the check has read every name"))
         .collect();
+    let seeded = wanted.seed_file.iter().flat_map(|it| &it.keys);
+    for region in seeded.flat_map(SeededKey::regions) {
+        if !names.contains(region) {
+            names.push(region.clone());
+        }
+    }
     let mut clients = Clients::new(seed, names.len(), 0, BTreeSet::new());
     clients.all.clear();
     clients.heal_at_last = false;
@@ -133,9 +158,10 @@ fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
 
 impl World {
     /// Does what is due until nothing is, or the judge objects.
-    fn play(&mut self, performance: &mut Performance) {
+    fn play(&mut self, scenario: Scenario) -> Performance {
         let mut lasting: Vec<(u64, Lasting)> = Vec::new();
-        let mut tracked = TrackedView::new(self);
+        let mut tracker = ViewTracker::new(&scenario);
+        let mut performance = Performance::new(scenario);
         let mut seen = None;
         let mut woken_at_ms = None;
         while !self.judge.has_objected() {
@@ -151,8 +177,9 @@ impl World {
             let changed = performance.is_watching() && seen != Some(agreed);
             if !ended.is_empty() || changed || time.is_none_or(|at| at <= self.now_ms) {
                 seen = Some(agreed);
-                let keys = tracked.update(self);
-                let due = performance.due_after_changes(self.now_ms, &tracked.view, &keys);
+                let states: Vec<_> = self.groups.iter().map(Group::agreed).collect();
+                let keys = tracker.update(&states, &mut self.stage.bindings);
+                let due = performance.due_after_changes(self.now_ms, tracker.view(), &keys);
                 let began = !due.is_empty();
                 lasting.extend(due.into_iter().filter_map(|it| self.begin(it)));
                 if began {
@@ -160,7 +187,7 @@ impl World {
                 }
             }
             if performance.is_over() {
-                return;
+                break;
             }
             let time = performance
                 .next_time()
@@ -170,10 +197,11 @@ impl World {
                 self.agenda.plan(at_ms, Event::Pause);
             }
             let Some((at_ms, event)) = self.agenda.take() else {
-                return;
+                break;
             };
             self.now_ms = at_ms;
             self.happen(event);
         }
+        performance
     }
 }

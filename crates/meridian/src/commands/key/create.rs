@@ -45,7 +45,7 @@ pub struct CreateArgs {
     #[arg(long, value_name = "USAGE")]
     usage: Option<String>,
     /// Origin of the key material
-    #[arg(long, value_enum, default_value_t = Origin::AwsKms)]
+    #[arg(long, value_enum, ignore_case = true, default_value_t = Origin::AwsKms)]
     origin: Origin,
     /// Key material for --origin external: `random`, or a file of 32 bytes
     #[arg(long, value_name = "random|FILE")]
@@ -72,6 +72,7 @@ pub struct CreateArgs {
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Origin {
     /// KMS generates it
+    #[value(aliases = ["AWS_KMS", "generated"])]
     AwsKms,
     /// You import it
     External,

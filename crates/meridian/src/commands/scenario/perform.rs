@@ -74,9 +74,9 @@ pub struct Extras {
 }
 
 impl Extras {
-    pub fn simulated(scenario: &Scenario, performed: &Performed) -> Extras {
+    pub fn simulated(performed: &Performed) -> Extras {
         Extras {
-            key_names: performed.outcome.key_names(scenario, &performed.history),
+            key_names: performed.key_names.clone(),
             ..Extras::default()
         }
     }
@@ -111,7 +111,7 @@ pub async fn run(
     let (mut performed, extras, limits) = match args.simulate {
         true => {
             let performed = simulate(console, scenario, args)?;
-            let extras = Extras::simulated(scenario, &performed);
+            let extras = Extras::simulated(&performed);
             (performed, extras, Vec::new())
         }
         false => live(console, scenario, args, line).await?,
@@ -137,12 +137,14 @@ pub async fn run(
         report(&performed, (&cases, &extras), (&again, story), write)?;
     }
     let Performed { outcome, trace, .. } = performed;
-    let mut document = serde_json::to_value(&outcome).context("serializing the result")?;
-    if args.trace {
-        document["trace"] = Value::from(trace);
+    if console.is_json() {
+        let mut document = serde_json::to_value(&outcome).context("serializing the result")?;
+        if args.trace {
+            document["trace"] = Value::from(trace);
+        }
+        document["met"] = json!(outcome.is_met());
+        console.document(&document);
     }
-    document["met"] = json!(outcome.is_met());
-    console.document(&document);
     if outcome.is_met() {
         return Ok(());
     }
@@ -203,6 +205,7 @@ fn simulate(
     let wanted = RunOptions {
         seed: args.random_seed,
         trace: args.trace,
+        seed_file: None,
         history: args.history.is_some() || args.report.is_some(),
     };
     activity::set("simulating");
@@ -269,6 +272,7 @@ async fn live(
     let performed = Performed {
         outcome: result.outcome,
         trace: Vec::new(),
+        key_names: result.keys.clone(),
         history,
     };
     let has_application = !scenario.run.is_empty() || !scenario.limits.is_empty();

@@ -1,6 +1,6 @@
 //! The result of a scenario on the terminal.
 
-use meridian_scenario::ScenarioResult;
+use meridian_scenario::{ScenarioResult, StepRecord};
 
 use crate::console::{Console, bad, counted, good};
 use crate::verdict::{Checks, causes, timings};
@@ -30,15 +30,21 @@ pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
     }
     // Headings are steps without an action.
     let steps = outcome.steps.iter().filter(|it| !it.action.is_empty());
-    let results: Vec<bool> = steps.filter_map(|it| it.met).collect();
+    let runs = |is_met| -> usize {
+        steps
+            .clone()
+            .filter(|it| it.met == Some(is_met))
+            .map(StepRecord::runs)
+            .sum()
+    };
     let result = match outcome.is_met() {
         true => good("passed:"),
         false => bad("failed:"),
     };
     console.say(format!(
         "{result} {} of {} went as expected",
-        results.iter().filter(|is_met| **is_met).count(),
-        counted(results.len(), "step")
+        runs(true),
+        counted(runs(true) + runs(false), "step")
     ));
 }
 

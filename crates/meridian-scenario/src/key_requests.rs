@@ -1,18 +1,19 @@
-//! Requests that make what a seed says.
+//! Requests that create a key of a scenario or a seed file.
 
-use meridian_kms::RegionName;
+use meridian_kms::{KeyId, RegionName};
 use meridian_proto::v1::{
     CreateGrantRequest, CreateKeyRequest, GrantConstraints, ReplicateKeyRequest, Tag,
 };
-use meridian_scenario::seed::{SeededGrant, SeededKey};
+
+use crate::key::{KeyDefinition, KeyGrant};
 
 /// Makes a key in its primary region.
-pub fn create_key(key: &SeededKey) -> CreateKeyRequest {
+pub fn create_key<M>(key: &KeyDefinition<M>) -> CreateKeyRequest {
     CreateKeyRequest {
         description: Some(key.description.clone()),
-        key_spec: Some(key.spec.clone()),
-        key_usage: Some(key.usage.clone()),
-        origin: Some(key.origin.clone()),
+        key_spec: Some(key.spec().into()),
+        key_usage: Some(key.usage().into()),
+        origin: Some(key.origin.as_str().into()),
         multi_region: Some(key.is_multi_region()),
         policy: key.policy_text(),
         bypass_policy_lockout_safety_check: Some(true),
@@ -22,9 +23,13 @@ pub fn create_key(key: &SeededKey) -> CreateKeyRequest {
 }
 
 /// Makes a replica of it.
-pub fn replicate_key(key: &SeededKey, region: &RegionName) -> ReplicateKeyRequest {
+pub fn replicate_key<M>(
+    key: &KeyDefinition<M>,
+    id: KeyId,
+    region: &RegionName,
+) -> ReplicateKeyRequest {
     ReplicateKeyRequest {
-        key_id: Some(key.id.to_string()),
+        key_id: Some(id.to_string()),
         replica_region: Some(region.to_string()),
         policy: key.policy_text(),
         bypass_policy_lockout_safety_check: Some(true),
@@ -33,7 +38,7 @@ pub fn replicate_key(key: &SeededKey, region: &RegionName) -> ReplicateKeyReques
     }
 }
 
-fn tags(key: &SeededKey) -> Vec<Tag> {
+fn tags<M>(key: &KeyDefinition<M>) -> Vec<Tag> {
     let tag = |(key, value): (&String, &String)| Tag {
         tag_key: Some(key.clone()),
         tag_value: Some(value.clone()),
@@ -42,7 +47,7 @@ fn tags(key: &SeededKey) -> Vec<Tag> {
 }
 
 /// Makes a grant.
-pub fn create_grant(key: &SeededKey, grant: &SeededGrant) -> CreateGrantRequest {
+pub fn create_grant(id: KeyId, grant: &KeyGrant) -> CreateGrantRequest {
     let (subset, equals) = (&grant.context_subset, &grant.context_equals);
     let constrained = !subset.is_empty() || !equals.is_empty();
     let constraints = constrained.then(|| GrantConstraints {
@@ -51,7 +56,7 @@ pub fn create_grant(key: &SeededKey, grant: &SeededGrant) -> CreateGrantRequest 
         source_arn: None,
     });
     CreateGrantRequest {
-        key_id: Some(key.id.to_string()),
+        key_id: Some(id.to_string()),
         grantee_principal: Some(grant.grantee.clone()),
         retiring_principal: grant.retiring.clone(),
         operations: grant.operations.clone(),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
 use meridian_chaos::Staleness;
+use meridian_crypto::key_needed;
 use meridian_kms::iam::{IamError, QueryContext, QueryPlan, QueryRequest};
 use meridian_kms::identity::Known;
 use meridian_kms::wrapping_key_needed;
@@ -27,12 +28,23 @@ struct AppliedView<'a> {
     node: usize,
     /// A planted bug has the newest view be one of before.
     goes_back: bool,
+    /// The only key that the request reads, if the view may leave out the others.
+    only: Option<KeyRef>,
 }
 
 impl AppliedView<'_> {
     fn up_to(&self, applied: usize) -> Arc<Region> {
         let group = &self.world.groups[self.region];
-        group.at_clock(self.node, group.log.state(applied), self.world.now_ms)
+        self.at_clock(group.log.state(applied))
+    }
+
+    fn at_clock(&self, state: &Arc<Region>) -> Arc<Region> {
+        let reduced = self.only.map(|key| Arc::new(state.with_only(&key)));
+        self.world.groups[self.region].at_clock(
+            self.node,
+            reduced.as_ref().unwrap_or(state),
+            self.world.now_ms,
+        )
     }
 }
 
@@ -41,7 +53,7 @@ impl Views for AppliedView<'_> {
         let group = &self.world.groups[self.region];
         match self.goes_back {
             true => self.up_to(group.nodes[self.node].applied.saturating_sub(10)),
-            false => group.at_clock(self.node, group.view(self.node), self.world.now_ms),
+            false => self.at_clock(group.view(self.node)),
         }
     }
 
@@ -96,6 +108,14 @@ impl World {
             region,
             node,
             goes_back,
+            only: match staleness.is_none() {
+                true => None,
+                false => only_key(
+                    self.groups[region].view(node),
+                    caller(account).account,
+                    request,
+                ),
+            },
         };
         let view = view_of(&views, staleness);
         let grants = spread_grants(&views, staleness);
@@ -245,6 +265,26 @@ impl World {
         };
         plan(&mut cx)
     }
+}
+
+/// The key of a request that reads no other key.
+fn only_key(state: &Region, account: AccountId, request: &Request) -> Option<KeyRef> {
+    let id = match (request, request.named_key()) {
+        (Request::Decrypt(_), None) => key_needed(request.ciphertext()?)?,
+        (
+            Request::Encrypt(_)
+            | Request::DescribeKey(_)
+            | Request::ListKeyRotations(_)
+            | Request::GetParametersForImport(_),
+            Some(name),
+        ) => name.parse().ok()?,
+        _ => return None,
+    };
+    // Decrypt also finds the key of another account.
+    let key = KeyRef { account, id };
+    let ends = [state.keys().get_min(), state.keys().get_max()];
+    let has_one_account = ends.iter().flatten().all(|(it, _)| it.account == account);
+    (has_one_account || state.key(&key).is_some()).then_some(key)
 }
 
 /// What a plan depends on besides the request.

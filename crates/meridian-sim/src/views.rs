@@ -51,9 +51,12 @@ impl Past {
     /// How far the node had applied at a time, or at the beginning of what it
     /// remembers.
     fn applied_at(&self, at_ms: i64) -> Option<usize> {
-        let mut back = self.applied.iter().rev();
-        let then = back.find(|(since_ms, _)| *since_ms <= at_ms);
-        then.or(self.applied.front()).map(|(_, applied)| *applied)
+        let later = self
+            .applied
+            .partition_point(|(since_ms, _)| *since_ms <= at_ms);
+        self.applied
+            .get(later.saturating_sub(1))
+            .map(|(_, applied)| *applied)
     }
 }
 

@@ -8,8 +8,12 @@ use crate::report::Report;
 const HEAD: &str = "version: 1\nname: long\ntime_limit: 100d\n";
 
 /// `#` stands for the number of requests.
-const CASES: [(&str, &str); 3] = [
+const CASES: [(&str, &str); 4] = [
     ("workload", "workload: {clients: 8, operations: #}"),
+    (
+        "workload with stale reads",
+        "profile: aws-worst\nworkload: {clients: 8, operations: #}",
+    ),
     (
         "workload with crashed nodes",
         "workload: {clients: 8, operations: #}

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::arn::KeyRef;
 use crate::key::Key;
 use crate::region::Region;
 
@@ -28,6 +29,20 @@ pub enum OlderPart {
 }
 
 impl Region {
+    /// This region without its other keys. For a read of one key, [`Region::with_older`] and
+    /// [`Region::advance_to`] then cost the same however many keys have changed.
+    pub fn with_only(&self, key: &KeyRef) -> Region {
+        let mut view = self.clone();
+        view.keys.clear();
+        view.deadlines.clear();
+        view.rotations_due.clear();
+        if let Some(key) = self.key(key) {
+            view.index(key);
+            view.show(key.clone());
+        }
+        view
+    }
+
     /// This region, but for one part as it was in an older value. Keys that did
     /// not exist then are as they are; keys that are gone stay gone.
     pub fn with_older(&self, older: &Region, part: OlderPart) -> Region {

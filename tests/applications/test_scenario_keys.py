@@ -236,3 +236,8 @@ def test_many_random_seeds_name_a_run_that_fails_again(files):
     again = re.search("again: `meridian (.*)`", meridian("scenario", "run", *arguments).stderr)
     repeated = run(*shlex.split(again[1])[2:])
     assert {it: repeated[it] for it in first} == first
+
+
+@pytest.mark.parametrize("flags", [(), ("--listen=0",), ("--simulate", "--trace")])
+def test_many_random_seeds_ignore_no_flag(files, flags):
+    assert meridian("scenario", "run", *files([{"say": "a"}]), "--seeds=2", *flags).returncode == 2

@@ -18,6 +18,7 @@ mod gallery;
 #[cfg(test)]
 mod generated;
 mod help;
+mod parallel;
 mod profiles;
 mod progress;
 mod replays;

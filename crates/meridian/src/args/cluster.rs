@@ -23,7 +23,7 @@ pub const DEFAULT_DATA_DIR: &str = "./meridian-data";
 const XKS_TIMEOUT_MAX_MS: u64 = 86_400_000;
 
 /// The flags that take effect in a simulation. It refuses all others.
-const SIMULATED: [&str; 3] = ["profile", "regions", "nodes_per_region"];
+const SIMULATED: [&str; 4] = ["seed_file", "profile", "regions", "nodes_per_region"];
 
 #[derive(Args)]
 pub struct ClusterArgs {
@@ -194,6 +194,15 @@ impl ClusterArgs {
         topology.nodes_per_region = self.nodes_per_region.unwrap_or(topology.nodes_per_region);
         if let Some(&profile) = self.profile.first() {
             scenario.profile = profile.into();
+        }
+    }
+
+    /// The settings that reading the seed file needs.
+    pub fn seed_settings(&self) -> ClusterSettings {
+        ClusterSettings {
+            seed_file: self.seed_file.clone(),
+            default_account: self.default_account.unwrap_or_default(),
+            ..ClusterSettings::default()
         }
     }
 

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
+use crate::commands::scenario::files::read_seed;
 use crate::commands::scenario::perform::{self, PerformArgs};
 use crate::console::Console;
 use crate::failure::advice;
@@ -33,7 +34,8 @@ pub async fn run(args: &ReplayArgs) -> anyhow::Result<()> {
     let scenario = meridian_scenario::read(replay.scenario)
         .map_err(|mistakes| anyhow::anyhow!("{name}: {}", mistakes[0]))?;
     let line = format!("replay {name}");
-    perform::run(&scenario, &args.how, &line, Some(replay.page)).await
+    let seed = read_seed(&args.how.cluster.seed_settings(), Some(&scenario))?;
+    perform::run(&scenario, seed, &args.how, &line, Some(replay.page)).await
 }
 
 fn list(console: Console) {

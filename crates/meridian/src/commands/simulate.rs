@@ -2,7 +2,6 @@
 //! judged. One seed is one run, bit for bit.
 
 mod every_order;
-mod parallel;
 mod shrink;
 
 use std::num::NonZeroUsize;
@@ -23,7 +22,7 @@ use crate::failure::advice;
 use crate::flags::whole;
 use crate::table::Table;
 use crate::verdict::{Checks, causes, timings, title, violated};
-use crate::{activity, report_files, span};
+use crate::{activity, parallel, report_files, span};
 
 const JOBS_MAX: usize = 1024;
 

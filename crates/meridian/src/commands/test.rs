@@ -21,7 +21,7 @@ use crate::args::app::AppArgs;
 use crate::args::cluster::ClusterArgs;
 use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::commands::chaos::fault_step;
-use crate::commands::scenario::read_with_time_limit;
+use crate::commands::scenario::files;
 use crate::console::{Console, dim};
 use crate::failure::{CouldNotRun, EndWith, Interrupted};
 use crate::flags::whole;
@@ -141,9 +141,9 @@ fn adapt_cluster_flag(flag: Arg) -> Arg {
 pub async fn run(args: TestArgs) -> anyhow::Result<()> {
     let interrupt = Interrupt::on_signals()?;
     let console = Console::beside_a_program();
-    let read = |file: &Path| read_with_time_limit(file, args.time_limit);
+    let read = |file: &Path| files::read(file, &args.cluster.seed_settings(), args.time_limit);
     let scenario = args.scenario.as_deref().map(read).transpose();
-    let scenario = scenario.context(CouldNotRun)?;
+    let scenario = scenario.context(CouldNotRun)?.map(|(scenario, _)| scenario);
     let profiles = match (args.cluster.profile.as_slice(), &scenario) {
         ([], Some(_)) => vec![None],
         ([], None) => vec![Some(DEFAULT_PROFILE)],

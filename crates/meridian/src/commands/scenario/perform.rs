@@ -1,6 +1,7 @@
 //! Performs a scenario, from a file or from the library.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -8,11 +9,12 @@ use clap::Args;
 use meridian_analysis::{Application, Case, Run};
 use meridian_harness::{Control, Interrupt, Plan, Status, step_cases};
 use meridian_judge::{History, Verdict};
+use meridian_scenario::seed::{Authorization, Seed};
 use meridian_scenario::{Scenario, ScenarioResult};
 use meridian_sim::scenario::{Performed, RunOptions, perform};
 use serde_json::{Value, json};
 
-use super::show;
+use super::{many_seeds, show};
 use crate::args::OutputFormat;
 use crate::args::cluster::ClusterArgs;
 use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
@@ -33,7 +35,7 @@ pub struct PerformArgs {
     #[arg(long, conflicts_with_all = ClusterArgs::live_only())]
     simulate: bool,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    pub cluster: ClusterArgs,
     /// Let the scenario's commands keep your real AWS credentials and config
     #[arg(long, conflicts_with = "simulate")]
     real_aws: bool,
@@ -41,6 +43,13 @@ pub struct PerformArgs {
     #[arg(long, alias = "seed", value_name = "N")]
     #[arg(value_parser = whole(0..=u64::MAX))]
     random_seed: Option<u64>,
+    /// Simulate this many runs, each with the next random seed; requires --simulate
+    ///
+    /// Prints the command that repeats the first run that fails.
+    #[arg(long, value_name = "K", value_parser = whole(1..=u64::MAX))]
+    #[arg(requires = "simulate", conflicts_with_all = ClusterArgs::live_only())]
+    #[arg(conflicts_with_all = ["real_aws", "trace", "history", "report"])]
+    seeds: Option<u64>,
     /// Print every event; requires --simulate
     #[arg(long, requires = "simulate")]
     #[arg(help_heading = OUTPUT_OPTIONS)]
@@ -61,6 +70,17 @@ pub struct PerformArgs {
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
     #[arg(help_heading = OUTPUT_OPTIONS)]
     pub output: OutputFormat,
+}
+
+impl PerformArgs {
+    /// The command that repeats one run.
+    fn again(&self, line: &str, random_seed: Option<u64>) -> String {
+        let mut again = CommandLine::new(&format!("meridian {line}"));
+        self.given
+            .add_to::<PerformArgs>(&mut again, &["random-seed", "seeds"]);
+        again.option("--random-seed", random_seed.map(|it| it.to_string()));
+        again.finish(&[])
+    }
 }
 
 /// What a report shows beside the outcome.
@@ -93,6 +113,7 @@ pub fn duration(scenario: &Scenario) -> Option<Duration> {
 /// Performs it; `line` is the command that does so, without its flags, and `story` what it is about.
 pub async fn run(
     scenario: &Scenario,
+    seed_file: Option<Arc<Seed>>,
     args: &PerformArgs,
     line: &str,
     story: Option<&str>,
@@ -101,30 +122,43 @@ pub async fn run(
     let mut changed = scenario.clone();
     args.cluster.apply_to(&mut changed);
     anyhow::ensure!(
-        scenario.drawn.is_none() || changed == *scenario,
+        scenario.drawn.is_none() || (changed == *scenario && seed_file.is_none()),
         "cluster options cannot change a scenario that `simulate --shrink` wrote: remove them"
     );
     let scenario = &changed;
     if !scenario.about.is_empty() {
         console.say(bold(&scenario.about));
     }
+    let options = RunOptions {
+        seed: args.random_seed,
+        trace: args.trace,
+        history: args.history.is_some() || args.report.is_some(),
+        seed_file,
+    };
+    if args.simulate {
+        check_simulation(scenario, &options)?;
+    }
+    if let Some(runs) = args.seeds {
+        return many_seeds::run(console, scenario, &options, runs, args.verbose, |seed| {
+            args.again(line, Some(seed))
+        });
+    }
     let (mut performed, extras, limits) = match args.simulate {
         true => {
-            let performed = simulate(console, scenario, args)?;
+            let performed = simulate(console, scenario, args, &options)?;
             let extras = Extras::simulated(&performed);
             (performed, extras, Vec::new())
         }
-        false => live(console, scenario, args, line).await?,
+        false => {
+            // The estimate knows no seeded keys.
+            if options.seed_file.is_none() && scenario.drawn.is_none() {
+                announce(console, scenario, line);
+            }
+            live(console, scenario, args).await?
+        }
     };
-    let mut again = CommandLine::new(&format!("meridian {line}"));
-    args.given
-        .add_to::<PerformArgs>(&mut again, &["random-seed"]);
     let seed = args.simulate.then_some(performed.outcome.seed);
-    again.option(
-        "--random-seed",
-        seed.or(args.random_seed).map(|it| it.to_string()),
-    );
-    let again = again.finish(&[]);
+    let again = args.again(line, seed.or(args.random_seed));
     let cases = [cases(&performed.outcome), limits.clone()].concat();
     let broken = limits
         .iter()
@@ -151,7 +185,7 @@ pub async fn run(
     let what = format!(
         "the scenario {} failed: {}",
         outcome.name,
-        outcome.unmet.join("; ")
+        show::reasons(&outcome.unmet)
     );
     Err(advice(what, format!("again: `{again}`")))
 }
@@ -193,23 +227,29 @@ pub fn cases(outcome: &ScenarioResult) -> Vec<Case> {
     step_cases(outcome).into_iter().chain(others).collect()
 }
 
-fn simulate(
-    console: Console,
-    scenario: &Scenario,
-    args: &PerformArgs,
-) -> anyhow::Result<Performed> {
+fn check_simulation(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
     anyhow::ensure!(
         !scenario.needs_application(),
         "`run`, `tests`, `test_faults`, `limits` and `before` need a real application: remove --simulate"
     );
-    let wanted = RunOptions {
-        seed: args.random_seed,
-        trace: args.trace,
-        seed_file: None,
-        history: args.history.is_some() || args.report.is_some(),
-    };
+    if options
+        .seed_file
+        .as_ref()
+        .is_some_and(|it| it.authorization == Authorization::Enforced)
+    {
+        Console::beside_a_program().say("warning: the simulator does not authenticate; steps call as the root user of their key's account");
+    }
+    Ok(())
+}
+
+fn simulate(
+    console: Console,
+    scenario: &Scenario,
+    args: &PerformArgs,
+    options: &RunOptions,
+) -> anyhow::Result<Performed> {
     activity::set("simulating");
-    let performed = perform(scenario, &wanted)?;
+    let performed = perform(scenario, options)?;
     for line in &performed.trace {
         console.say(line);
     }
@@ -228,13 +268,11 @@ async fn live(
     console: Console,
     scenario: &Scenario,
     args: &PerformArgs,
-    line: &str,
 ) -> anyhow::Result<(Performed, Extras, Vec<Case>)> {
     anyhow::ensure!(
         scenario.drawn.is_none(),
         "a scenario that `simulate --shrink` wrote runs only in simulated time: add --simulate"
     );
-    announce(console, scenario, line);
     let target = args.cluster.target(args.history.clone())?;
     let mut plan = Plan::new(scenario.clone(), target);
     plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);

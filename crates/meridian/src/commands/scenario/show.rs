@@ -48,6 +48,16 @@ pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
     ));
 }
 
+/// The first reasons why a run failed. A repeated step can have very many.
+pub fn reasons(unmet: &[String]) -> String {
+    const SHOWN: usize = 10;
+    let first = unmet[..unmet.len().min(SHOWN)].join("; ");
+    match unmet.len().saturating_sub(SHOWN) {
+        0 => first,
+        more => format!("{first}; and {more} more"),
+    }
+}
+
 fn times(count: u64) -> String {
     match count {
         1 => "once".to_owned(),

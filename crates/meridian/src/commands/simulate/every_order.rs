@@ -14,7 +14,7 @@ use crate::verdict::title;
 /// Plays the story in a file, or all that the program brings.
 pub(super) fn run(file: Option<&Path>, console: Console) -> anyhow::Result<()> {
     let stories = match file {
-        Some(file) => vec![scenario::read(file)?],
+        Some(file) => vec![scenario::files::read(file, &Default::default(), None)?.0],
         None => stories(),
     };
     let widest = stories.iter().map(|it| it.name.len()).max();

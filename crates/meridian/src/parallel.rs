@@ -26,7 +26,7 @@ type Jobs<T> = Mutex<Option<Receiver<(u64, SyncSender<T>)>>>;
 ///
 /// # Panics
 /// If `work` panics.
-pub(super) fn for_each_in_order<T: Send>(
+pub fn for_each_in_order<T: Send>(
     mut inputs: impl Iterator<Item = u64>,
     threads: usize,
     work: impl Fn(u64) -> T + Sync,

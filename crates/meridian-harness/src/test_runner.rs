@@ -1,6 +1,7 @@
 //! Injects plugins into the command's test runner, and reads what they report. The protocol is in
 //! `plugins/README.md`.
 
+mod event;
 mod go_log;
 mod libtest_log;
 mod plugins;
@@ -10,71 +11,13 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use serde::Deserialize;
 
 use crate::app::env::AppEnv;
 use crate::test_runner::tail::Tail;
-use crate::trace::{Frame, Scope, TestFailure};
+pub(crate) use event::{Outcome, TestEvent};
 use go_log::GoLog;
 use libtest_log::LibtestLog;
 pub use plugins::Plugins;
-
-/// The lines with which the wrappers of test binaries begin and end their logs.
-const SUITE_BEGINS: &str = "meridian-suite: ";
-const SUITE_ENDS: &str = "meridian-suite-end";
-
-#[derive(Debug, PartialEq, Deserialize)]
-#[serde(tag = "event", rename_all = "snake_case")]
-pub(crate) enum TestEvent {
-    Enter(Scope),
-    /// The test waits while others run.
-    Pause {
-        test: String,
-    },
-    End {
-        test: String,
-        outcome: Outcome,
-        #[serde(flatten)]
-        failure: TestFailure,
-    },
-    Call {
-        invocation: String,
-        test: Option<String>,
-        #[serde(default)]
-        stack: Vec<Frame>,
-    },
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Outcome {
-    Passed,
-    Failed,
-    Skipped,
-}
-
-impl TestEvent {
-    fn enter(test: &str) -> TestEvent {
-        TestEvent::Enter(Scope {
-            test: Some(test.to_owned()),
-            ..Scope::default()
-        })
-    }
-
-    /// The end of a test of which only the output is known.
-    fn end(test: &str, outcome: Outcome, output: &str, message: Option<&str>) -> TestEvent {
-        let failure = TestFailure {
-            message: message.unwrap_or("the test failed").trim().to_owned(),
-            details: output.to_owned(),
-            ..TestFailure::default()
-        };
-        TestEvent::End {
-            test: test.to_owned(),
-            outcome,
-            failure,
-        }
-    }
-}
 
 /// The files through which one run talks with its plugins.
 pub(crate) struct RunnerFiles {

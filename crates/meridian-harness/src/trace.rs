@@ -1,6 +1,6 @@
 //! The tests of a run and their requests: who called what from where, and how it ended.
 
-mod builder;
+pub(crate) mod builder;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,8 +9,6 @@ use meridian_chaos::Part;
 use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::{Phase, TestFault};
 use serde::Deserialize;
-
-pub(crate) use builder::TraceBuilder;
 
 #[derive(Clone, Debug, Default)]
 pub struct Trace {

@@ -15,7 +15,8 @@ use crate::app::AppEnv;
 use crate::connection::call_as_key_owner;
 use crate::test_faults::{ActiveFault, Decision};
 use crate::test_runner::{Plugins, RunnerFiles, TestEvent};
-use crate::trace::{AttemptEnd, KeyFacts, Trace, TraceBuilder};
+use crate::trace::builder::TraceBuilder;
+use crate::trace::{AttemptEnd, KeyFacts, Trace};
 
 /// How often the runners' events are read while no call arrives.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

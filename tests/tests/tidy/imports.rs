@@ -1,5 +1,5 @@
-//! Which files of a crate import which, read from their `crate::` paths and `use super::`
-//! lines.
+//! Which files of a crate import which, read from their `crate::` paths, `use super::` lines, and
+//! the paths that start with a child module.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,6 +31,16 @@ pub fn read<'a>(files: impl Iterator<Item = (&'a str, &'a str)>) -> Imports {
                 expand(prefix.as_deref().unwrap_or_default(), rest, &mut paths);
             }
         }
+        let uses_child = |name: &str| {
+            let is_in_path = |it: char| it.is_alphanumeric() || it == '_' || it == ':';
+            code.match_indices(&format!("{name}::"))
+                .any(|(at, _)| !code[..at].ends_with(is_in_path))
+        };
+        let prefix = format!("{module}::");
+        let children = sources
+            .keys()
+            .filter(|it| it.strip_prefix(&prefix).is_some_and(uses_child));
+        paths.extend(children.cloned());
         let others = paths.iter().map(|it| file_of(it));
         (module.clone(), others.filter(|it| it != module).collect())
     };
@@ -76,7 +86,7 @@ fn code_of(text: &str) -> String {
         return String::new();
     }
     let lines = code.lines().filter(|it| !it.trim_start().starts_with("//"));
-    lines.collect::<Vec<_>>().join("\n")
+    lines.flat_map(|it| ["\n", it]).collect()
 }
 
 /// Collects the path, or the tree of paths in braces, that `text` starts with. Returns the rest.
@@ -112,6 +122,20 @@ fn every_form_of_import_is_read() {
     let imports = read(files.chain([("d/user.rs", user)]));
     let used: Vec<&String> = imports["d::user"].iter().collect();
     assert_eq!(used, ["a::one", "a::two", "b", "d::sibling", "lib"]);
+}
+
+#[test]
+fn a_parent_and_its_child_can_form_a_cycle() {
+    let files = [
+        (
+            "a.rs",
+            "mod used; mod other; fn f() { used::g(); std::other::h() }",
+        ),
+        ("a/used.rs", "use super::f;"),
+        ("a/other.rs", "use super::f;"),
+    ];
+    let imports = read(files.into_iter());
+    assert_eq!(cycles(&imports), [vec!["a", "a::used"]].into());
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::event::{Outcome, SUITE_BEGINS, SUITE_ENDS, TestEvent};
 use super::tail::push_line;
-use super::{Outcome, SUITE_BEGINS, SUITE_ENDS, TestEvent};
 
 #[derive(Default)]
 pub(super) struct GoLog {

@@ -1,8 +1,8 @@
 //! Turns the output of Rust test binaries into events. They run one test at a time, and print
 //! `test NAME ... ` before it and its result after it.
 
+use super::event::{Outcome, SUITE_BEGINS, SUITE_ENDS, TestEvent};
 use super::tail::push_line;
-use super::{Outcome, SUITE_BEGINS, SUITE_ENDS, TestEvent};
 
 #[derive(Default)]
 pub(super) struct LibtestLog {

@@ -5,6 +5,7 @@ mod conditions;
 mod create;
 mod each_region;
 mod import;
+mod key_ref;
 mod list;
 mod members;
 mod new_material;
@@ -18,12 +19,9 @@ mod wait;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use meridian_client::Cluster;
-use meridian_client::locate::{Located, locate};
 
 use crate::args::ClientArgs;
 use crate::console::Console;
-use crate::shell::CommandLine;
 use resume::Resume;
 use timeout::TimeoutArgs;
 
@@ -58,30 +56,6 @@ enum KeyCommand {
     Show(show::ShowArgs),
     /// Wait for a key state or a key material state in the regions of a key
     Wait(wait::WaitArgs),
-}
-
-/// Which key, and where to look for it.
-#[derive(Args)]
-struct KeyRef {
-    /// Key ID, key ARN, alias (`alias/` is optional) or alias ARN
-    #[arg(value_name = "KEY")]
-    key: String,
-    /// Look up the key in this region [default: in all regions]
-    #[arg(long, value_name = "REGION")]
-    from: Option<String>,
-}
-
-impl KeyRef {
-    /// The key as the user named it, for a command that is suggested.
-    fn words(&self) -> String {
-        let mut line = CommandLine::new(&meridian_escape::shell(&self.key));
-        line.option("--from", &self.from);
-        line.finish(&[])
-    }
-
-    async fn locate(&self, cluster: &Cluster) -> anyhow::Result<Located> {
-        locate(cluster, &self.key, self.from.as_deref()).await
-    }
 }
 
 impl KeyCommand {

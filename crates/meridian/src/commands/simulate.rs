@@ -2,6 +2,7 @@
 //! judged. One seed is one run, bit for bit.
 
 mod every_order;
+mod repeat;
 mod shrink;
 
 use std::num::NonZeroUsize;
@@ -17,11 +18,11 @@ use meridian_sim::{Batch, Plan, Report};
 use serde_json::{Value, json};
 
 use crate::args::OutputFormat;
+use crate::commands::simulate::repeat::{refuse, replay};
 use crate::console::{Console, counted};
-use crate::failure::advice;
 use crate::flags::whole;
 use crate::table::Table;
-use crate::verdict::{Checks, causes, timings, title, violated};
+use crate::verdict::{Checks, timings, title};
 use crate::{activity, parallel, report_files, span};
 
 const JOBS_MAX: usize = 1024;
@@ -107,29 +108,15 @@ impl SimulateArgs {
     }
 }
 
-/// The command that runs this again.
-fn replay(plan: &Plan) -> String {
-    let mut line = format!("meridian simulate --random-seed {}", plan.seed);
-    if plan.operations != Plan::new(plan.seed).operations {
-        line += &format!(" --operations {}", plan.operations);
-    }
-    if !plan.skip_faults.is_empty() {
-        line += &format!(" --skip-faults {}", Numbers(plan.skip_faults.clone()));
-    }
-    if !plan.skip_operations.is_empty() {
-        let numbers = Numbers(plan.skip_operations.clone());
-        line += &format!(" --skip-operations {numbers}");
-    }
-    line
-}
-
 pub fn run(args: &SimulateArgs) -> anyhow::Result<()> {
     let console = Console::new(args.output);
     if let Some(file) = &args.every_order {
         return every_order::run(file.as_deref(), console);
     }
     match args.seed {
-        Some(seed) if args.shrink => shrink::run(args, console, seed),
+        Some(seed) if args.shrink => {
+            shrink::run(&args.plan(seed), args.scenario.as_deref(), console)
+        }
         Some(seed) => one(args, console, seed),
         None => many(args, console),
     }
@@ -269,24 +256,6 @@ fn many(args: &SimulateArgs, console: Console) -> anyhow::Result<()> {
     );
     console.say(checks.summary());
     Ok(())
-}
-
-/// Fails with the line that replays a run in which a promise was broken.
-fn refuse(console: Console, plan: &Plan, report: &Report) -> anyhow::Result<()> {
-    match &report.verdict.violation {
-        None => Ok(()),
-        Some(violation) => {
-            causes(console, violation);
-            Err(advice(
-                format!(
-                    "with random seed {}, {}",
-                    report.seed,
-                    violated(violation.promise, violation.at_ms, &violation.what)
-                ),
-                format!("reproduce it with `{}`", replay(plan)),
-            ))
-        }
-    }
 }
 
 fn faults(batch: &Batch) -> Table {

@@ -2,6 +2,7 @@
 //! application survived.
 
 mod json;
+mod run;
 mod summary;
 mod terminal;
 
@@ -13,7 +14,7 @@ use anyhow::{Context, bail, ensure};
 use clap::{Arg, ArgAction, Args};
 use meridian_chaos::Profile;
 use meridian_harness::app::Output;
-use meridian_harness::{Control, FaultStep, Interrupt, Plan, RunResult};
+use meridian_harness::{Control, FaultStep, Interrupt, Plan};
 use meridian_scenario::{Limit, Scenario};
 
 use crate::args::OutputFormat;
@@ -22,6 +23,7 @@ use crate::args::cluster::ClusterArgs;
 use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::commands::chaos::fault_step;
 use crate::commands::scenario::files;
+use crate::commands::test::run::Run;
 use crate::console::{Console, dim};
 use crate::failure::{CouldNotRun, EndWith, Interrupted};
 use crate::flags::whole;
@@ -109,18 +111,6 @@ pub struct TestArgs {
         value_name = "COMMAND"
     )]
     command: Vec<OsString>,
-}
-
-/// A finished run.
-struct Run {
-    /// The profile, the scenario, or both.
-    name: String,
-    /// The tested command, quoted for a shell.
-    command: String,
-    /// The line that repeats the run.
-    again: String,
-    random_seed: u64,
-    result: RunResult,
 }
 
 /// Lets `--profile` take a list.

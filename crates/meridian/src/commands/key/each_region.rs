@@ -11,7 +11,7 @@ use meridian_client::{Cluster, Region, key_state, key_writes};
 use meridian_kms::Request;
 use meridian_proto::v1::*;
 
-use super::KeyRef;
+use super::key_ref::KeyRef;
 use super::resume::Resume;
 use super::show::first_look;
 use super::spread::Spread;

@@ -13,13 +13,14 @@ use meridian_proto::v1::GetClockRequest;
 use prost_types::Timestamp;
 use serde_json::json;
 
+use super::again;
 use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
+use super::key_ref::KeyRef;
 use super::new_material::{self, ResumeArgs, discard_if_incomplete, explain_pending};
 use super::resume::Resume;
 use super::show::first_look;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
-use super::{KeyRef, again};
 use crate::console::Console;
 use crate::failure::advice;
 use crate::report;

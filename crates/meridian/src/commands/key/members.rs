@@ -8,8 +8,8 @@ use meridian_client::watch::Watch;
 use meridian_client::{Cluster, key_writes};
 use meridian_proto::v1::KeySetState;
 
-use super::KeyRef;
 use super::conditions::ready_primary;
+use super::key_ref::KeyRef;
 use super::resume::Resume;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;

@@ -13,9 +13,9 @@ use meridian_client::watch::Watch;
 use meridian_client::{Cluster, key_writes};
 use meridian_proto::v1::KeySetState;
 
-use super::KeyRef;
 use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
 use super::import::ExpiryArgs;
+use super::key_ref::KeyRef;
 use super::new_material::{self, ResumeArgs, discard_if_incomplete, explain_pending};
 use super::resume::Resume;
 use super::show::first_look;

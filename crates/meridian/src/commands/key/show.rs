@@ -7,7 +7,7 @@ use meridian_client::Cluster;
 use meridian_client::locate::Located;
 use meridian_client::watch::Watch;
 
-use super::KeyRef;
+use super::key_ref::KeyRef;
 use super::spread::Spread;
 use crate::console::Console;
 use crate::{activity, report};

@@ -9,7 +9,7 @@ use meridian_client::watch::Watch;
 use meridian_kms::{KeyState, MaterialState};
 use meridian_proto::v1::KeySetState;
 
-use super::KeyRef;
+use super::key_ref::KeyRef;
 use super::new_material::id_prefix;
 use super::show::wait_for_first_states;
 use super::spread::Spread;

@@ -5,18 +5,23 @@ use std::path::Path;
 use anyhow::Context;
 use meridian_scenario::Numbers;
 use meridian_scenario::scenario::{Drawn, ExpectedVerdict};
-use meridian_sim::Shrunk;
+use meridian_sim::{Plan, Shrunk};
 use serde_json::json;
 
-use super::{SimulateArgs, refuse, replay};
+use super::repeat::{refuse, replay};
 use crate::activity;
 use crate::console::{Console, counted, good};
 use crate::shell::shell_path;
 
 /// Shrinks the run of one seed.
-pub(super) fn run(args: &SimulateArgs, console: Console, seed: u64) -> anyhow::Result<()> {
+pub(super) fn run(
+    plan: &Plan,
+    scenario_file: Option<&Path>,
+    console: Console,
+) -> anyhow::Result<()> {
+    let seed = plan.seed;
     activity::set("minimizing the run");
-    let Some(shrunk) = meridian_sim::shrink(&args.plan(seed)) else {
+    let Some(shrunk) = meridian_sim::shrink(plan) else {
         console.say(good(
             "no guarantee was violated, so this run cannot be minimized",
         ));
@@ -32,7 +37,7 @@ pub(super) fn run(args: &SimulateArgs, console: Console, seed: u64) -> anyhow::R
         counted(shrunk.faults, "fault"),
         counted(shrunk.runs, "run")
     ));
-    if let Some(path) = &args.scenario {
+    if let Some(path) = scenario_file {
         write_scenario(path, &shrunk)?;
         let line = format!("meridian scenario run {} --simulate", shell_path(path));
         console.say(format!("to run it: `{line}`"));
@@ -69,8 +74,6 @@ fn write_scenario(path: &Path, shrunk: &Shrunk) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use meridian_sim::Plan;
-
     use super::*;
 
     #[test]

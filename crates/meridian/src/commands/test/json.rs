@@ -3,7 +3,7 @@
 use meridian_harness::app::Exit;
 use serde_json::{Value, json};
 
-use crate::commands::test::Run;
+use crate::commands::test::run::Run;
 
 pub fn document(runs: &[Run], exit_code: u8) -> Value {
     let runs: Vec<Value> = runs.iter().map(run).collect();

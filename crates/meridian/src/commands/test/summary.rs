@@ -5,7 +5,7 @@ use std::path::Path;
 
 use meridian_escape::{markdown, markdown_code, markdown_code_block};
 
-use crate::commands::test::Run;
+use crate::commands::test::run::Run;
 use crate::report_files;
 
 /// Requests that are named for each run, at most.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use meridian_analysis::Refusal;
 use meridian_harness::Status;
 
-use crate::commands::test::Run;
+use crate::commands::test::run::Run;
 use crate::console::{Console, bad, bold, counted, dim, good};
 use crate::table::Table;
 use crate::verdict::{Checks, violated};

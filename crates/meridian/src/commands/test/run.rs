@@ -1,0 +1,15 @@
+//! What the outputs of `meridian test` show.
+
+use meridian_harness::RunResult;
+
+/// A finished run.
+pub struct Run {
+    /// The profile, the scenario, or both.
+    pub name: String,
+    /// The tested command, quoted for a shell.
+    pub command: String,
+    /// The line that repeats the run.
+    pub again: String,
+    pub random_seed: u64,
+    pub result: RunResult,
+}

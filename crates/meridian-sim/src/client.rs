@@ -35,6 +35,9 @@ pub(crate) struct Client {
     pub(crate) waiting: Option<PendingCall>,
 }
 
+/// More keys than a run of the default length creates.
+const CANDIDATES_MAX: usize = 32;
+
 /// Rounds of encrypting and decrypting after a rotation.
 pub(crate) const ROUNDS: u32 = 4;
 
@@ -82,6 +85,8 @@ pub struct Clients {
     pub(crate) leaning: usize,
     /// Key sets that the run keeps alive.
     pub(crate) keys_wanted: usize,
+    /// The most keys that a client considers for one operation.
+    pub(crate) candidates_max: usize,
 }
 
 impl Clients {
@@ -110,6 +115,7 @@ impl Clients {
             pause_ms: *dice.pick(&[20, 100, 400, 1000]),
             leaning: dice.index(4),
             keys_wanted: 1 + dice.index(4),
+            candidates_max: CANDIDATES_MAX,
             pauses: dice,
             known_keys: KnownKeys::default(),
             tokens: BTreeMap::new(),

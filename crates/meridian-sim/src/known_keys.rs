@@ -12,12 +12,6 @@ use crate::dice::Dice;
 use crate::planned_call::PlannedCall;
 use crate::planning::other_account;
 
-/// The most keys that a client considers for one operation.
-const CANDIDATES: usize = 32;
-
-/// How many of the newest keys are in use, for each client.
-const KEYS_PER_CLIENT: usize = 4;
-
 /// How many ciphertexts of one plaintext and material are kept from a scenario's steps.
 const REPEATS_KEPT: u64 = 100;
 
@@ -56,12 +50,12 @@ pub(crate) struct KnownKeys {
 impl KnownKeys {
     /// The keys that the next operation chooses from. Clients move on to newer keys, so that an
     /// operation costs the same, and conflicts with others as often, however long the run is.
-    pub(crate) fn candidates(&self, clients: usize, dice: &mut Dice) -> &[KnownKey] {
-        let count = CANDIDATES.max(clients * KEYS_PER_CLIENT);
+    pub(crate) fn candidates(&self, most: usize, clients: usize, dice: &mut Dice) -> &[KnownKey] {
+        let count = most.max(clients);
         let in_use = &self.keys[self.keys.len().saturating_sub(count)..];
-        match in_use.len().saturating_sub(CANDIDATES) {
+        match in_use.len().saturating_sub(most) {
             0 => in_use,
-            spare => &in_use[dice.index(spare + 1)..][..CANDIDATES],
+            spare => &in_use[dice.index(spare + 1)..][..most],
         }
     }
 

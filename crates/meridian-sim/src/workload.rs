@@ -68,7 +68,7 @@ impl World {
         let known: Vec<KnownKey> = self
             .clients
             .known_keys
-            .candidates(self.clients.all.len(), dice)
+            .candidates(self.clients.candidates_max, self.clients.all.len(), dice)
             .iter()
             .copied()
             .filter(|it| self.is_anywhere(&it.key))

@@ -10,6 +10,9 @@ use crate::client::{Client, Habit};
 use crate::group::NODES;
 use crate::world::World;
 
+/// Few enough that a workload reaches its steady state within a thousand operations.
+const WORKLOAD_CANDIDATES: usize = 8;
+
 /// Something that takes longer than its beginning.
 pub(super) enum Lasting {
     /// The time of regions moves; by region, how far it has to be.
@@ -157,6 +160,7 @@ impl World {
         let regions = self.groups.len();
         let clients = &mut self.clients;
         clients.operations = workload.operations as usize;
+        clients.candidates_max = WORKLOAD_CANDIDATES;
         clients.leaning = match workload.mix {
             Mix::Rotation => 0,
             Mix::Replicas => 1,

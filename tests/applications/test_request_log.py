@@ -211,16 +211,18 @@ def test_a_region_that_lacks_key_material_is_named(cluster):
     assert text.startswith(f"{EU} lacks key material {first}")
 
     import_material(eu, key_id, material)
-    second = import_material(us, key_id, new_material(), ImportType="NEW_KEY_MATERIAL")
+    second = new_material()
+    import_material(us, key_id, second, ImportType="NEW_KEY_MATERIAL")
     with cluster.fault(link={"from": EU, "to": US}, cut={}):
+        import_material(eu, key_id, second)
         _, text = reason(cluster, us.rotate_key_on_demand, KeyId=key_id)
-    assert f"key material {second['KeyMaterialId']} was imported into {EU}." in text
-    assert re.search(f"Active faults that can cause this: {EU} . {US}: cut", text)
+    assert f"had not yet heard of the import into {EU}." in text
+    assert re.search(f"Caused by an injected fault: {EU} . {US}: cut", text)
     with cluster.fault(region=EU, cut={}):
         wrong = {"kms": us, "key_id": key_id, "material": new_material()}
         kind, text = reason(cluster, import_material, **wrong)
     assert kind == "key_material"
-    assert "fault" not in text
+    assert not re.search(r"\bfault", text)
 
 
 def test_an_injected_fault_is_named(cluster):
@@ -250,7 +252,7 @@ def test_an_injected_fault_is_named(cluster):
         eventually(lambda: key_state(cluster.kms(EU), key_id), "Creating")
         kind, text = reason(cluster, cluster.kms(EU).encrypt, KeyId=key_id, Plaintext=b"x")
     assert kind == "key_state"
-    assert re.search(f"still being created.*can cause this: {EU}: slow.replicas", text)
+    assert re.search(f"still being created. Caused by an injected fault: {EU}: slow.replicas", text)
 
 
 def test_the_stream_sends_retained_requests_and_then_new_ones(cluster):

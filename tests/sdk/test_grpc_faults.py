@@ -144,6 +144,8 @@ REQUEST_CASES = [
 ]
 OTHER_CASES = [
     ("delay", HOUR, CALLS, write, TIMEOUT),
+    ("delay_response", HOUR, CALLS, write, TIMEOUT),
+    ("hang", {}, CALLS, write, TIMEOUT),
     ("cut", {}, LINK, replicate, NOT_FOUND),
     ("delay", HOUR, LINK, replicate, NOT_FOUND),
     ("lose", {}, LINK, replicate, NOT_FOUND),

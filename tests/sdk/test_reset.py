@@ -115,7 +115,8 @@ def test_a_reset_does_not_import_the_seed_again(seeded):
     reset(seeded)
     lines = history(seeded)
     last = max(at for at, line in enumerate(lines) if line.get("type") == "reset")
-    assert lines[0]["version"] == 3
+    explains = any(line.get("type") in ("outcome", "other_request") for line in lines)
+    assert lines[0]["version"] == (4 if explains else 3)
     assert [line["type"] for line in lines[last + 1 :]] == ["restored", "saw", "saw", "saw"]
 
 

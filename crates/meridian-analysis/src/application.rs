@@ -11,10 +11,14 @@ mod faults;
 mod habits;
 mod impact;
 mod interner;
-mod key_timelines;
+mod other_requests;
 mod outages;
 mod requests;
+mod summary;
 
+use std::sync::Arc;
+
+use meridian_chaos::explain::Explanation;
 use meridian_kms::KeyRef;
 use serde::Serialize;
 
@@ -23,6 +27,7 @@ pub use builder::ApplicationBuilder;
 pub use calls::Calls;
 pub use habits::Habit;
 pub use impact::FaultImpact;
+pub use summary::{CauseSummary, RequestResult};
 
 /// The code in JSON of a request that got no response. Programs match on it.
 const NO_RESPONSE: &str = "no answer";
@@ -42,6 +47,8 @@ pub struct Application {
     pub faults: Vec<FaultImpact>,
     /// Requests that were not answered at once, in the order in which they began.
     pub refusals: Vec<Refusal>,
+    /// The requests that failed or returned old data, grouped by cause. The worst come first.
+    pub causes: Vec<CauseSummary>,
     /// What would be lost with a region, for each region with which something would.
     pub at_risk: Vec<AtRisk>,
     /// What it does that AWS advises against.
@@ -85,33 +92,31 @@ pub struct Refusal {
     pub then: Option<String>,
     /// Why, in words.
     pub cause: String,
+    /// The same with its type, certainty and faults.
+    pub explanation: Arc<Explanation>,
     /// How often it was tried.
     pub attempts: usize,
     /// How long after its beginning it was answered; nothing if it never was.
     pub answered_after_ms: Option<i64>,
 }
 
-impl Refusal {
-    /// What the client got: `no response, then AlreadyExistsException`.
-    pub fn codes(&self) -> String {
-        let codes = std::iter::once(&self.code).chain(&self.then);
-        let shown = codes.map(|it| {
-            if it == NO_RESPONSE {
-                "no response"
-            } else {
-                it.as_str()
-            }
-        });
-        shown.collect::<Vec<_>>().join(", then ")
-    }
-}
-
 impl Application {
-    /// Requests that were never answered.
-    pub fn lost(&self) -> impl Iterator<Item = &Refusal> {
-        self.refusals
-            .iter()
-            .filter(|it| it.answered_after_ms.is_none())
+    /// Records that the command succeeded: no failed request is its failure, and it needs no advice.
+    pub fn mark_errors_handled(&mut self) {
+        let mut summaries = summary::Summaries::default();
+        for mut cause in self.causes.drain(..) {
+            if matches!(
+                cause.result,
+                RequestResult::Failed | RequestResult::Resolved
+            ) {
+                cause.result = RequestResult::Handled;
+            }
+            for explanation in &mut cause.explanations {
+                Arc::make_mut(explanation).advice = None;
+            }
+            summaries.add(cause);
+        }
+        self.causes = summaries.finish();
     }
 }
 

@@ -11,6 +11,9 @@ use quick_xml::name::QName;
 
 use crate::run::{Case, PromiseStatus, Run, seconds};
 
+/// A failed case lists no more causes than this.
+const CAUSES_MAX: usize = 20;
+
 /// A run as JUnit XML.
 pub fn junit(run: &Run<'_>) -> String {
     document(|xml| write(run, xml))
@@ -65,8 +68,9 @@ fn write(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
             &(run.end_ms() as f64 / 1000.0).to_string(),
         ));
     suite.write_inner_content(|xml| {
+        let causes = causes(run);
         for case in run.cases {
-            write_case(case, xml)?;
+            write_case(case, &causes, xml)?;
         }
         for warning in run.warnings {
             write_skipped(warning, "nothing was tested", xml)?;
@@ -96,13 +100,28 @@ fn write(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     Ok(())
 }
 
-fn write_case(case: &Case, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
+/// The requests that failed or returned old data, with their causes.
+fn causes(run: &Run<'_>) -> String {
+    let all = run.application.iter().flat_map(|it| &it.causes);
+    let lines = all.take(CAUSES_MAX).flat_map(|it| {
+        std::iter::once(it.title()).chain(it.lines().map(|line| format!("    {line}")))
+    });
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+fn write_case(case: &Case, causes: &str, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     let element = xml
         .create_element("testcase")
         .with_attribute(attribute("classname", "application"))
         .with_attribute(attribute("name", &case.name));
     match &case.failure {
         None => element.write_empty()?,
+        Some(why) if !causes.is_empty() => element.write_inner_content(|xml| {
+            let failure = xml
+                .create_element("failure")
+                .with_attribute(attribute("message", why));
+            failure.write_text_content(content(causes)).map(drop)
+        })?,
         Some(why) => element.write_inner_content(|xml| remark("failure", why, xml))?,
     };
     Ok(())
@@ -140,7 +159,7 @@ pub fn junit_cases(name: &str, cases: &[Case], not_tried: &[String]) -> String {
             .with_attribute(attribute("skipped", &not_tried.len().to_string()));
         suite.write_inner_content(|xml| {
             for case in cases {
-                write_case(case, xml)?;
+                write_case(case, "", xml)?;
             }
             for name in not_tried {
                 write_skipped(name, "not tried", xml)?;

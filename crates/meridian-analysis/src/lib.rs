@@ -11,7 +11,8 @@ mod run;
 mod unknown;
 
 pub use application::{
-    Application, ApplicationBuilder, AtRisk, Calls, FaultImpact, Habit, OperationSummary, Refusal,
+    Application, ApplicationBuilder, AtRisk, Calls, CauseSummary, FaultImpact, Habit,
+    OperationSummary, Refusal, RequestResult,
 };
 pub use json::{events, json, summary};
 pub use junit::{junit, junit_cases};

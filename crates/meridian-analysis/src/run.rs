@@ -93,11 +93,3 @@ impl Run<'_> {
 pub(crate) fn seconds(ms: i64) -> String {
     format!("{:.3} s", ms as f64 / 1000.0)
 }
-
-/// A length of time as people say it.
-pub(crate) fn duration(ms: i64) -> String {
-    match ms {
-        ..1_000 => format!("{ms} ms"),
-        _ => format!("{:.1} s", ms as f64 / 1000.0),
-    }
-}

@@ -5,7 +5,6 @@ use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
 use serde_json::{Value, json};
 
-const POLL: &str = "Poll DescribeKey there until the key is Enabled, retrying on NotFoundException";
 const KEY: &str = "111122223333/mrk-00000000000000000000000000000001";
 const MATERIAL: &str = "262dcad4bb60731f3487562ee5a3e5223729556170984026e930812052cdb656";
 const US: usize = 0;
@@ -31,6 +30,16 @@ impl Lines {
             "type": if code.is_some() { "fail" } else { "ok" }, "at_ms": at_ms + 10, "call": call,
             "code": code, "sound": false, "material": MATERIAL,
         }));
+    }
+
+    /// Says which faults acted on the last call.
+    fn acted(&mut self, faults: &[&str]) {
+        let end = self.0.pop().expect("the end of a call");
+        self.0.push(json!({
+            "type": "outcome", "at_ms": end["at_ms"], "call": end["call"],
+            "outcome": {"faults": faults},
+        }));
+        self.0.push(end);
     }
 
     fn begin(&mut self, at_ms: i64, kind: &str, site: Value, fault: Value) {
@@ -94,14 +103,17 @@ impl Lines {
 #[test]
 fn a_fault_on_calls_affects_those_of_the_application_that_it_struck() {
     let (mut lines, throttled) = (Lines::default(), Some("ThrottlingException"));
-    let encrypt = json!({"calls": {"operation": "Encrypt"}});
-    lines.call_as(Some("retried"), 1000, (US, "Encrypt"), throttled);
-    // The line comes after the call that triggered the fault.
-    lines.begin(1015, "calls refuse", json!({"region": US}), encrypt.clone());
-    lines.begin(1015, "calls delay", json!({"region": US}), encrypt);
-    lines.call_as(Some("retried"), 1020, (US, "Encrypt"), throttled);
-    lines.call_as(Some(BYSTANDER), 1040, (US, "Encrypt"), throttled);
+    let calls = json!({"region": "us-east-1", "operation": "Encrypt"});
+    let refuse = json!({"calls": calls, "refuse": {"code": throttled}});
+    let delay = json!({"calls": calls, "delay": {"by_ms": 1}});
+    lines.begin(1000, "calls refuse", json!({"region": US}), refuse);
+    lines.begin(1000, "calls delay", json!({"region": US}), delay);
+    for (at_ms, id) in [(1000, "retried"), (1020, "retried"), (1040, BYSTANDER)] {
+        lines.call_as(Some(id), at_ms, (US, "Encrypt"), throttled);
+        lines.acted(&["calls refuse"]);
+    }
     lines.call_as(Some("retried"), 1060, (US, "Encrypt"), None);
+    lines.acted(&["calls delay"]);
     lines.call(1080, US, "Decrypt", Some("InvalidCiphertextException"));
     lines.call(1100, EU, "Encrypt", throttled);
     lines.end(2000, "calls refuse", 3);
@@ -110,8 +122,9 @@ fn a_fault_on_calls_affects_those_of_the_application_that_it_struck() {
     let fault = &lines.analyze().faults[0];
     assert_eq!(
         (fault.began_ms, fault.ended_ms, fault.effects),
-        (1015, Some(2000), 3)
+        (1000, Some(2000), 3)
     );
+    assert_eq!((fault.affected_requests, fault.affected_attempts), (1, 2));
 }
 
 #[test]
@@ -130,15 +143,27 @@ fn another_fault_affects_the_calls_that_overlap_it_if_it_had_an_effect() {
     lines.begin(3015, "link pause", json!({"link": [US, EU]}), json!({}));
     lines.end(4000, "link pause", 1);
     lines.begin(5000, "node crash", json!({"region": EU}), json!({}));
-    assert_eq!(lines.affected(), [2, 0, 1, 1, 0]);
+    assert_eq!(lines.affected(), [2, 0, 1, 0, 0]);
     assert_eq!(lines.analyze().faults[4].ended_ms, None);
 }
 
 #[test]
-fn the_cause_is_the_newest_fault_that_is_still_active() {
+fn an_old_history_blames_an_outage_on_the_fault_that_suffices() {
     let mut lines = Lines::default();
-    for (at_ms, kind) in [(0, "region crash"), (100, "node cut"), (200, "node pause")] {
-        lines.begin(at_ms, kind, json!({"region": US}), json!({}));
+    for (at_ms, kind, fault) in [
+        (
+            0,
+            "region crash",
+            json!({"region": "us-east-1", "crash": {}}),
+        ),
+        (100, "node cut", json!({"node": "us-east-1/1", "cut": {}})),
+        (
+            200,
+            "node pause",
+            json!({"node": "us-east-1/2", "pause": {}}),
+        ),
+    ] {
+        lines.begin(at_ms, kind, json!({"region": US}), fault);
     }
     for (at_ms, kind) in [
         (300, "node pause"),
@@ -149,16 +174,8 @@ fn the_cause_is_the_newest_fault_that_is_still_active() {
         lines.call(at_ms + 50, US, "Encrypt", Some("NoLeader"));
     }
     lines.call(700, US, "Encrypt", None);
-    let during = |kind| format!("us-east-1 was unavailable during an injected fault ({kind})");
-    let without = "us-east-1 had no leader".to_owned();
-    assert_eq!(
-        lines.causes(),
-        [
-            during("`cut` on a node"),
-            during("`crash` on the region"),
-            without
-        ]
-    );
+    let crash = "us-east-1 was unavailable. Caused by an injected fault: us-east-1: crash.";
+    assert_eq!(lines.causes(), [crash, crash, "us-east-1 had no leader."]);
     let operation = &lines.analyze().operations[0];
     assert_eq!(
         (operation.longest_outage_ms, operation.recovery_ms),
@@ -167,42 +184,29 @@ fn the_cause_is_the_newest_fault_that_is_still_active() {
 }
 
 #[test]
-fn a_fault_is_not_blamed_for_an_error_that_it_does_not_inject() {
+fn an_old_history_has_possible_causes() {
     let mut lines = Lines::default();
-    let throttle = json!({"refuse": {"code": "ThrottlingException"}});
+    let throttle =
+        json!({"calls": {"region": "us-east-1"}, "refuse": {"code": "ThrottlingException"}});
     lines.begin(0, "calls refuse", json!({"region": US}), throttle);
     for code in ["ThrottlingException", "InvalidKeyUsageException"] {
         lines.call(100, US, "Encrypt", Some(code));
     }
-    lines.call(200, US, "Encrypt", Some("NotFoundException"));
-    let missing_alias = lines.0.len() - 2;
-    lines.0[missing_alias]["key"] = Value::Null;
-    for line in lines.0.iter_mut().filter(|it| it["type"] == "fail") {
-        line["by_fault"] = json!(true);
-    }
-    let expected = [
-        "caused by an injected fault (`refuse`)",
-        "us-east-1 rejected the request, possibly because of a stale read",
-        "us-east-1 has no key with this ID or alias",
-    ];
-    assert_eq!(lines.causes(), expected);
+    let causes = lines.causes();
+    assert!(
+        causes[0].contains("Possibly caused by an injected fault: requests in us-east-1: refuse")
+    );
+    assert!(!causes[1].contains("fault"), "{causes:?}");
 }
 
 #[test]
-fn a_cause_names_what_happened_to_the_key_later_in_a_region_that_was_added() {
+fn a_streamed_history_can_add_a_region() {
     let mut lines = Lines::default();
-    lines.saw(0, US, "Enabled");
-    lines.call(100, EU, "Decrypt", Some("NotFoundException"));
-    lines.saw(200, EU, "Creating");
-    lines.call(300, EU, "Decrypt", Some("KMSInvalidStateException"));
-    lines.saw(350, EU, "Creating");
-    lines.saw(700, EU, "Enabled");
-    let wanted = [
-        "the replica key did not exist in eu-west-1 yet; it was Enabled 600 ms later",
-        "the key was Creating in eu-west-1; it was Enabled 400 ms later",
-    ]
-    .map(|it| format!("{it}. {POLL}"));
-    assert_eq!(lines.causes(), wanted);
+    lines
+        .0
+        .push(json!({"type": "region_added", "at_ms": 0, "name": "eu-west-1"}));
+    lines.call(100, EU, "Decrypt", Some("NoLeader"));
+    assert_eq!(lines.causes(), ["eu-west-1 had no leader."]);
     let history = lines.history();
     let mut builder = ApplicationBuilder::new(&history.regions[..1]);
     history.seen.iter().for_each(|event| builder.see(event));
@@ -210,43 +214,11 @@ fn a_cause_names_what_happened_to_the_key_later_in_a_region_that_was_added() {
 }
 
 #[test]
-fn a_cause_gives_no_time_to_wait_if_the_end_of_a_fault_shortened_it() {
+fn an_outage_ends_at_a_reset() {
     let mut lines = Lines::default();
-    lines.begin(0, "keys slow_replicas", json!({"region": EU}), json!({}));
-    lines.saw(0, US, "Enabled");
-    lines.call(100, EU, "Decrypt", Some("NotFoundException"));
-    lines.end(300, "keys slow_replicas", 1);
-    lines.saw(400, EU, "Enabled");
-    let wanted = format!("the replica key did not exist in eu-west-1 yet. {POLL}");
-    assert_eq!(lines.causes(), [wanted]);
-}
-
-#[test]
-fn a_program_that_polls_already_is_not_told_to_poll() {
-    let mut lines = Lines::default();
-    lines.saw(0, US, "Enabled");
-    lines.call(100, EU, "DescribeKey", Some("NotFoundException"));
-    lines.saw(400, EU, "Enabled");
-    let wanted = "the replica key did not exist in eu-west-1 yet. \
-                  When you poll for it, retry on NotFoundException";
-    assert_eq!(lines.causes(), [wanted]);
-}
-
-#[test]
-fn a_refusal_is_not_explained_by_keys_on_the_other_side_of_a_reset() {
-    let mut lines = Lines::default();
-    lines.saw(0, US, "Disabled");
-    lines.saw(0, EU, "Enabled");
     lines.call(100, US, "Encrypt", Some("DisabledException"));
     lines.reset(200);
-    lines.saw(210, US, "Enabled");
-    lines.call(300, EU, "Encrypt", Some("NotFoundException"));
     lines.call(5000, US, "Encrypt", None);
-    let wanted = [
-        "the key was Disabled in us-east-1 and was not Enabled before the run ended",
-        "the key is in us-east-1 and has no replica in eu-west-1",
-    ];
-    assert_eq!(lines.causes(), wanted);
     assert_eq!(lines.analyze().operations[US].longest_outage_ms, 10);
 }
 
@@ -293,5 +265,5 @@ fn a_fault_affects_no_call_on_the_other_side_of_a_reset() {
     lines.call(300, US, "Encrypt", Some("NoLeader"));
     assert_eq!(lines.affected(), [1, 0]);
     assert_eq!(lines.analyze().faults[0].ended_ms, Some(110));
-    assert_eq!(lines.causes()[1], "us-east-1 had no leader");
+    assert_eq!(lines.causes()[1], "us-east-1 had no leader.");
 }

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use meridian_crypto::MaterialId;
 use meridian_input::limits::LONGEST_DURATION;
-use meridian_kms::{AccountId, ErrorCode, KmsArn, Operation, WATCH_KEY_SET};
+use meridian_kms::{AccountId, ErrorCode, KmsArn};
 use meridian_proto::{FaultKind, v1};
 
 use crate::fault::node;
 use crate::faults::ACTIVE_FAULTS_MAX;
 use crate::leader::region_of_leader;
-use crate::{At, Effect, Fault, When};
+use crate::service::STS_AND_IAM_ERRORS;
+use crate::{At, Effect, Fault, Service, When};
 
 /// What any service of AWS answers that is down, KMS too.
 pub const UNAVAILABLE: &str = "ServiceUnavailable";
@@ -55,8 +56,23 @@ pub enum FaultError {
     )]
     NoLink(String, String),
     /// AWS KMS has no such operation.
-    #[error("{0:?} is not an operation of AWS KMS")]
+    #[error("{0:?} is not an operation of AWS KMS, STS or IAM")]
     UnknownOperation(String),
+    /// No fault reaches this service.
+    #[error("the service must be kms, sts or iam, not {0:?}")]
+    UnknownService(String),
+    /// The fault names a service, and an operation of another one.
+    #[error("{0} is an operation of another service: leave out the service")]
+    OtherService(String),
+    /// The fault is on STS or IAM, and names a key.
+    #[error("the fault can never apply: STS and IAM requests have no key")]
+    KeyOutsideKms,
+    /// STS and IAM have no such error code.
+    #[error(
+        "{0:?} is not an error code of STS or IAM; set a status code, or use {UNAVAILABLE}, {known}",
+        known = STS_AND_IAM_ERRORS.map(|it| it.0).join(", ")
+    )]
+    UnknownIamCode(String),
     /// AWS KMS has no such error code.
     #[error("{0:?} is not an error code of AWS KMS; use one of {known}", known = codes())]
     UnknownCode(String),
@@ -184,6 +200,14 @@ impl Fault {
         }
     }
 
+    /// The service whose requests it applies to.
+    pub fn service(&self) -> Service {
+        match &self.at {
+            At::Calls(calls) => Service::of(calls).unwrap_or(Service::Kms),
+            _ => Service::Kms,
+        }
+    }
+
     fn check(&self, nodes: &Nodes) -> Checked<()> {
         check_length("id", &self.id)?;
         check_place(&self.at, nodes)?;
@@ -195,14 +219,16 @@ impl Fault {
         match &self.effect {
             Effect::SkewClock(it) if is_too_far(it.by_ms.unsigned_abs()) => Err(FaultError::TooFar),
             Effect::AdvanceClock(it) if is_too_far(it.by_ms) => Err(FaultError::TooFar),
-            Effect::Delay(it) => above_zero("by_ms", it.by_ms).map(drop),
+            Effect::Delay(it) | Effect::DelayResponse(it) => {
+                above_zero("by_ms", it.by_ms).map(drop)
+            }
             Effect::SlowStart(it)
             | Effect::SlowDisk(it)
             | Effect::AdvanceClock(it)
             | Effect::PutBack(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Stale(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Bandwidth(it) => above_zero("bytes_per_s", it.bytes_per_s).map(drop),
-            Effect::Refuse(it) => check_refusal(it),
+            Effect::Refuse(it) => check_refusal(it, self.service()),
             Effect::Stretch(it) if it.phase() == v1::stretch::Phase::Unspecified => {
                 Err(FaultError::Missing("phase"))
             }
@@ -211,12 +237,15 @@ impl Fault {
     }
 }
 
-fn check_refusal(refuse: &v1::Refuse) -> Checked<()> {
+fn check_refusal(refuse: &v1::Refuse, service: Service) -> Checked<()> {
     let code = &refuse.code;
     // It goes into JSON, gRPC metadata and the labels of metrics as it is.
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-: ".contains(it);
-    match refuse.status_code {
+    match service.status_of(refuse) {
         _ if code.is_empty() => Err(FaultError::Missing("code")),
+        None if service != Service::Kms && code != UNAVAILABLE => {
+            Err(FaultError::UnknownIamCode(code.clone()))
+        }
         None if ErrorCode::from_name(code).is_none() && code != UNAVAILABLE => {
             Err(FaultError::UnknownCode(code.clone()))
         }
@@ -247,11 +276,9 @@ fn check_place(at: &At, nodes: &Nodes) -> Checked<()> {
             region(&calls.region)?;
             calls.key_id.as_deref().map_or(Ok(()), check_key)?;
             calls.account.as_deref().map_or(Ok(()), check_account)?;
-            match &calls.operation {
-                Some(name) if Operation::from_name(name).is_none() && name != WATCH_KEY_SET => {
-                    Err(FaultError::UnknownOperation(name.clone()))
-                }
-                _ => Ok(()),
+            match Service::of(calls)? != Service::Kms && calls.key_id.is_some() {
+                true => Err(FaultError::KeyOutsideKms),
+                false => Ok(()),
             }
         }
         At::Everywhere(()) => Ok(()),

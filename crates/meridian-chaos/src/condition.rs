@@ -1,7 +1,8 @@
 //! What faults do to a node, and to a leader's proposals.
 
+use crate::Faults;
+use crate::action::{Action, OnNode};
 use crate::odds::Odds;
-use crate::{Effect, Faults};
 
 /// The condition of one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,25 +48,26 @@ impl Faults {
             .there_in(region, now_ms)
             .filter(|it| it.is_at_node(region, node))
         {
-            match &fault.effect {
-                Effect::Crash(()) | Effect::PutBack(_) => condition.down = true,
-                Effect::Replace(()) => (condition.down, condition.replaced) = (true, true),
-                Effect::SlowStart(it) => {
-                    condition.start_delay_ms = condition.start_delay_ms.max(it.by_ms);
+            let Action::Node(action) = fault.action() else {
+                continue;
+            };
+            match action {
+                OnNode::Crash => condition.down = true,
+                OnNode::Replace => (condition.down, condition.replaced) = (true, true),
+                OnNode::SlowStart { ms } => {
+                    condition.start_delay_ms = condition.start_delay_ms.max(ms);
                 }
-                Effect::SlowDisk(it) => {
-                    condition.disk_delay_ms = condition.disk_delay_ms.max(it.by_ms);
+                OnNode::SlowDisk { ms } => {
+                    condition.disk_delay_ms = condition.disk_delay_ms.max(ms);
                 }
-                Effect::FillDisk(()) => condition.disk_full = true,
-                Effect::FailFlush(()) => condition.flush_fails = true,
-                Effect::Pause(()) => condition.paused = true,
-                // A region that is cut off is whole inside.
-                Effect::Cut(()) => condition.cut |= fault.node().is_some(),
-                Effect::StopClock(()) => condition.clock_frozen = true,
-                Effect::SkewClock(it) => {
-                    condition.clock_skew_ms = condition.clock_skew_ms.saturating_add(it.by_ms);
+                OnNode::FillDisk => condition.disk_full = true,
+                OnNode::FailFlush => condition.flush_fails = true,
+                OnNode::Pause => condition.paused = true,
+                OnNode::Isolate => condition.cut = true,
+                OnNode::StopClock => condition.clock_frozen = true,
+                OnNode::SkewClock { ms } => {
+                    condition.clock_skew_ms = condition.clock_skew_ms.saturating_add(ms);
                 }
-                _ => {}
             }
         }
         condition
@@ -77,13 +79,12 @@ impl Faults {
             .there_in(region, now_ms)
             .filter(|it| it.region() == Some(region))
         {
-            let fate = match &fault.effect {
-                Effect::LoseProposals(()) if fault.strikes(odds) => ProposalFate::Lost,
-                Effect::ForgetProposals(()) if fault.strikes(odds) => ProposalFate::Unanswered,
-                _ => continue,
-            };
-            odds.struck(fault);
-            return fate;
+            if let Action::Proposal(fate) = fault.action()
+                && fault.strikes(odds)
+            {
+                odds.struck(fault);
+                return fate;
+            }
         }
         ProposalFate::Answered
     }
@@ -95,6 +96,7 @@ mod tests {
 
     use super::*;
     use crate::At;
+    use crate::Effect;
     use crate::fixture::{fault, faults};
     use crate::odds::tests::Counting;
 

@@ -72,7 +72,7 @@ impl Faults {
     /// Whether [`Faults::withholds`] may be true for any fact on this way. A summary is costly.
     pub fn may_withhold(&self, (from, to): (&str, &str), now_ms: i64) -> bool {
         let mut faults = self.there_in(from, now_ms).chain(self.there_in(to, now_ms));
-        faults.any(Fault::may_withhold)
+        faults.any(|it| it.may_withhold())
     }
 
     /// The IDs of the faults that keep facts at their authors.

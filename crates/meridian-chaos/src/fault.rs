@@ -129,23 +129,6 @@ impl Fault {
         }
     }
 
-    /// Does it strike nodes by being there, rather than what passes?
-    pub fn is_condition(&self) -> bool {
-        match self.effect {
-            Effect::Cut(()) | Effect::Pause(()) => self.node().is_some(),
-            Effect::Crash(())
-            | Effect::PutBack(_)
-            | Effect::Replace(())
-            | Effect::SlowStart(_)
-            | Effect::SlowDisk(_)
-            | Effect::FillDisk(())
-            | Effect::FailFlush(())
-            | Effect::SkewClock(_)
-            | Effect::StopClock(()) => true,
-            _ => false,
-        }
-    }
-
     /// Is this node, or all of its region, at the place?
     pub fn is_at_node(&self, region: &str, id: u64) -> bool {
         match &self.at {

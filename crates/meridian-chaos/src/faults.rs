@@ -144,7 +144,7 @@ impl Faults {
     }
 
     /// The faults that are in effect now in a region or on its links, except those on calls.
-    pub(crate) fn there_in(&self, region: &str, now_ms: i64) -> impl Iterator<Item = &Fault> {
+    pub fn there_in(&self, region: &str, now_ms: i64) -> impl Iterator<Item = &Arc<Fault>> {
         let faults = self.by_region().in_region(region);
         faults.filter(move |fault| fault.is_there(now_ms))
     }

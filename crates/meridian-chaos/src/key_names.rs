@@ -30,6 +30,15 @@ pub fn key_names(region: &Region, key: &KeyRef) -> Vec<String> {
     std::iter::once(key.id.to_string()).chain(aliases).collect()
 }
 
+/// The key that a request names, or the one that made the ciphertext which it decrypts.
+pub fn request_key(region: &Region, caller: &Caller, request: &Request) -> Option<KeyRef> {
+    let named = request.named_key().and_then(|it| region.meant(caller, it));
+    named.or_else(|| {
+        let (account, id) = (caller.account, key_needed(request.ciphertext()?)?);
+        Some(KeyRef { account, id })
+    })
+}
+
 /// All names of the keys that a call uses, including the key of a ciphertext that it decrypts.
 pub fn call_key_names(region: &Region, caller: &Caller, request: &Request) -> Vec<String> {
     let account = caller.account;

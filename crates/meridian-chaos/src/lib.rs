@@ -6,10 +6,12 @@
 //! age of the view that a read sees, whether a proposal is lost, whether a fact is held back. There
 //! is no clock and no randomness here: the time and the [`Odds`] come in as arguments.
 
+mod action;
 mod calls;
 mod check;
 mod condition;
 mod delay;
+pub mod explain;
 mod fact_summary;
 mod fault;
 mod faults;
@@ -22,16 +24,18 @@ mod odds;
 mod profile;
 mod queue;
 mod region_index;
+mod replication;
+mod service;
 mod staleness;
 mod words;
 
-pub use calls::{CallEffects, IncomingCall};
+pub use calls::{CallEffects, IncomingCall, Stage};
 pub use check::{FaultError, Nodes, UNAVAILABLE};
 pub use condition::{Condition, ProposalFate};
 pub use fact_summary::FactSummary;
 pub use fault::{Fault, When};
 pub use faults::{Faults, every_region_id};
-pub use key_names::{call_key_names, key_names, short_key_name, with_alias_prefix};
+pub use key_names::{call_key_names, key_names, request_key, short_key_name, with_alias_prefix};
 pub use link_effects::LinkEffects;
 pub use meridian_proto::FaultKind;
 pub use meridian_proto::v1::fault::{At, Effect};
@@ -39,5 +43,7 @@ pub use meridian_proto::v1::stale::Part;
 pub use odds::Odds;
 pub use profile::Profile;
 pub use queue::Queue;
+pub use replication::{ReplicationDelay, ReplicationMessage};
+pub use service::Service;
 pub use staleness::Staleness;
-pub use words::{place_of, words};
+pub use words::{brief_words, place_of, words};

@@ -1,5 +1,6 @@
 //! What faults do to a message on a link.
 
+use crate::action::{Action, OnMessage, OnNode};
 use crate::odds::Odds;
 use crate::{Effect, Faults, delay};
 
@@ -31,22 +32,28 @@ impl Faults {
             .filter(|it| it.is_on_way(from, to))
         {
             let before = effects;
-            match &fault.effect {
-                Effect::Cut(()) => effects.lost = true,
-                Effect::Pause(()) => effects.held = true,
-                Effect::Lose(()) => effects.lost |= fault.strikes(odds),
-                Effect::Repeat(()) => effects.copies += u32::from(fault.strikes(odds)),
-                Effect::Delay(delay) if fault.strikes(odds) => {
-                    effects.later(delay::draw_ms(delay, odds));
+            let action = match fault.action() {
+                Action::Message(action) => action,
+                Action::Node(OnNode::Isolate) => OnMessage::Cut,
+                Action::Node(OnNode::Pause) => OnMessage::Hold,
+                _ => continue,
+            };
+            match action {
+                OnMessage::Cut => effects.lost = true,
+                OnMessage::Hold => effects.held = true,
+                OnMessage::Lose => effects.lost |= fault.strikes(odds),
+                OnMessage::Duplicate => effects.copies += u32::from(fault.strikes(odds)),
+                OnMessage::Delay(delay) => {
+                    if fault.strikes(odds) {
+                        effects.later(delay::draw_ms(delay, odds));
+                    }
                 }
-                Effect::Bandwidth(it) => {
-                    let takes_ms = bytes.saturating_mul(1000) / it.bytes_per_s.max(1);
+                OnMessage::Throttle { bytes_per_s } => {
+                    let takes_ms = bytes.saturating_mul(1000) / bytes_per_s.max(1);
                     let way = format!("{} {from} {to}", fault.id);
                     effects.later(odds.queue(&way, takes_ms, now_ms));
                     effects.later(takes_ms);
                 }
-                // Of no link.
-                _ => {}
             }
             if effects != before {
                 odds.struck(fault);

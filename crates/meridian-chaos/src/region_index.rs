@@ -80,16 +80,16 @@ impl RegionIndex {
     pub(crate) fn on_calls<'a>(
         &'a self,
         region: &str,
-    ) -> impl Iterator<Item = &'a Fault> + use<'a> {
-        listed(&self.calls, region).iter().map(Arc::as_ref)
+    ) -> impl Iterator<Item = &'a Arc<Fault>> + use<'a> {
+        listed(&self.calls, region).iter()
     }
 
     /// The other faults of a region.
     pub(crate) fn in_region<'a>(
         &'a self,
         region: &str,
-    ) -> impl Iterator<Item = &'a Fault> + use<'a> {
-        listed(&self.others, region).iter().map(Arc::as_ref)
+    ) -> impl Iterator<Item = &'a Arc<Fault>> + use<'a> {
+        listed(&self.others, region).iter()
     }
 
     /// The other faults of the regions of two ends, each once. An end is a region or a node.
@@ -170,9 +170,9 @@ mod tests {
         for fault in &faults {
             index.insert(fault);
         }
-        assert_eq!(ids(index.on_calls("a")), "0");
-        assert_eq!(ids(index.on_calls("b")), "");
-        assert_eq!(ids(index.in_region("a")), "34");
+        assert_eq!(ids(index.on_calls("a").map(Arc::as_ref)), "0");
+        assert_eq!(ids(index.on_calls("b").map(Arc::as_ref)), "");
+        assert_eq!(ids(index.in_region("a").map(Arc::as_ref)), "34");
         assert_eq!(ids(index.at_ends("a", "b")), "1345");
         assert_eq!(ids(index.at_ends("c/1", "c/2")), "12");
         assert_eq!(ids(index.at_ends("d", "a")), "34");

@@ -1,20 +1,30 @@
 //! How old the view is that a read sees.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::odds::Odds;
 use crate::{Effect, Fault, Faults, Part};
 
 /// How old the view is that answers a read.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Staleness {
     /// The whole of it, in milliseconds.
     pub whole_ms: Option<u64>,
     /// Parts of it, in milliseconds.
     pub of_ms: BTreeMap<Part, u64>,
+    /// The faults that make it so.
+    pub faults: Vec<Arc<Fault>>,
 }
 
 impl Staleness {
+    /// What one fault does to a read that it strikes.
+    pub fn of(fault: &Arc<Fault>) -> Staleness {
+        let mut staleness = Staleness::default();
+        staleness.add(fault);
+        staleness
+    }
+
     /// It is the newest.
     pub fn is_none(&self) -> bool {
         self.whole_ms.is_none() && self.of_ms.is_empty()
@@ -34,7 +44,12 @@ impl Staleness {
         parts.filter(|(part, ms)| *part != Part::Grants && Some(*ms) > self.whole_ms)
     }
 
-    fn add(&mut self, part: Part, by_ms: u64) {
+    fn add(&mut self, fault: &Arc<Fault>) {
+        let Effect::Stale(stale) = &fault.effect else {
+            return;
+        };
+        self.faults.push(fault.clone());
+        let (part, by_ms) = (stale.part(), stale.by_ms);
         match part {
             Part::Whole => self.whole_ms = self.whole_ms.max(Some(by_ms)),
             _ => {
@@ -59,11 +74,11 @@ impl Faults {
             .there_in(region, now_ms)
             .filter(|it| it.is_at_node(region, node))
         {
-            if let Effect::Stale(it) = &fault.effect
+            if let Effect::Stale(_) = &fault.effect
                 && fault.strikes(odds)
             {
                 odds.struck(fault);
-                staleness.add(it.part(), it.by_ms);
+                staleness.add(fault);
             }
         }
         staleness
@@ -74,7 +89,7 @@ impl Faults {
         let faults = self
             .there_in(region, now_ms)
             .filter(|it| it.is_at_node(region, node));
-        let lags = faults.filter_map(|fault: &Fault| match &fault.effect {
+        let lags = faults.filter_map(|fault| match &fault.effect {
             Effect::Stale(it) if it.part() == Part::Principals => Some(it.by_ms),
             _ => None,
         });
@@ -87,7 +102,7 @@ impl Faults {
         // One that comes and goes needs a view that it can come back to.
         let faults = self.by_region().in_region(region);
         let faults = faults.filter(|it| !it.has_ended(now_ms));
-        let lags = faults.filter_map(|fault: &Fault| match &fault.effect {
+        let lags = faults.filter_map(|fault| match &fault.effect {
             Effect::Stale(it) if fault.is_at_node(region, node) => Some(it.by_ms),
             _ => None,
         });

@@ -11,9 +11,18 @@ use crate::{At, Fault};
 /// Such as `us-east-1 → eu-west-1: cut` or `CreateKey in us-east-1: refuse
 /// (ThrottlingException), first 3 only`.
 pub fn words(fault: &v1::Fault) -> String {
+    describe(fault, &[])
+}
+
+/// As [`words`], without the distribution of a delay.
+pub fn brief_words(fault: &v1::Fault) -> String {
+    describe(fault, &["distribution", "deviation_ms", "max_ms"])
+}
+
+fn describe(fault: &v1::Fault, omitted: &[&str]) -> String {
     let mut words = match &fault.at {
-        Some(at) => format!("{}: {}", place_of(at), effect(fault)),
-        None => effect(fault),
+        Some(at) => format!("{}: {}", place_of(at), effect(fault, omitted)),
+        None => effect(fault, omitted),
     };
     if let Some(share) = fault.probability {
         words += &format!(", {}%", (share * 1_000.0).round() / 10.0);
@@ -39,7 +48,11 @@ pub fn place_of(at: &At) -> String {
         }
         At::Node(name) | At::Region(name) => name.clone(),
         At::Calls(it) => {
-            let mut words = it.operation.clone().unwrap_or_else(|| "requests".into());
+            let mut words = match (&it.operation, &it.service) {
+                (Some(operation), _) => operation.clone(),
+                (None, Some(service)) => format!("{} requests", service.to_uppercase()),
+                (None, None) => "requests".into(),
+            };
             if let Some(key) = &it.key_id {
                 words += &format!(" on {key}");
             }
@@ -57,7 +70,7 @@ pub fn place_of(at: &At) -> String {
     }
 }
 
-fn effect(fault: &v1::Fault) -> String {
+fn effect(fault: &v1::Fault, omitted: &[&str]) -> String {
     let only = v1::Fault {
         effect: fault.effect.clone(),
         ..v1::Fault::default()
@@ -67,7 +80,8 @@ fn effect(fault: &v1::Fault) -> String {
         return "unknown fault".into();
     };
     let fields = it.as_object().into_iter().flatten();
-    let is_uniform = it["distribution"] == "EVEN";
+    let fields = fields.filter(|(name, _)| !omitted.contains(&name.as_str()));
+    let is_uniform = it["distribution"] == "EVEN" && omitted.is_empty();
     let fields: Vec<String> = fields
         .filter_map(|(name, value)| match name.as_str() {
             "by_ms" if is_uniform => Some(format!("0 to {}", field(name, value))),

@@ -62,6 +62,10 @@ impl KeyId {
         }
     }
 
+    pub fn is_multi_region(&self) -> bool {
+        self.multi_region
+    }
+
     /// A kind byte, then the 16 bytes that the hex digits spell.
     pub(crate) fn compact(&self) -> [u8; COMPACT_LEN] {
         let mut compact = [UUID; COMPACT_LEN];

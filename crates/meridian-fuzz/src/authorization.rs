@@ -21,7 +21,7 @@ use http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
 use meridian_api::{
     Administration, ApiConfig, Auditor, Authentication, CallError, Cluster, KeySetStates, Kms,
-    Observer, Port, Scope,
+    Observer, OutcomeSlot, Port, Scope,
 };
 use meridian_iam::signature::{Signature, SignedRequest, amz_date};
 use meridian_iam::{AccessKey, Directory, Identity, Principal};
@@ -56,6 +56,7 @@ impl Kms for Silent {
         &self,
         _: Caller,
         request: meridian_kms::Request,
+        _: OutcomeSlot,
     ) -> BoxFuture<'_, Result<Response, CallError>> {
         let response = Response::decode_proto(request.operation(), Bytes::new());
         let response = response.expect("no bytes are a message without members");
@@ -66,6 +67,7 @@ impl Kms for Silent {
         &self,
         _: Caller,
         _: WatchKeySetRequest,
+        _: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
         Box::pin(async { Ok(futures::stream::empty().boxed()) })
     }

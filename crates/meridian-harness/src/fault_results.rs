@@ -2,16 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meridian_chaos::{At, Effect, Profile, short_key_name};
+use meridian_analysis::FaultImpact;
+use meridian_chaos::{At, Profile, short_key_name};
 use meridian_proto::v1::Fault;
-use meridian_scenario::{Action, Bindings, CallEnd, Ending, Step, StepRecord, TestFault, Trigger};
+use meridian_scenario::{
+    Action, Bindings, CallEnd, Ending, Step, StepRecord, TestEffect, TestFault, Trigger,
+};
 use serde::Serialize;
 
 use crate::histories::Analysis;
 use crate::plan::Plan;
 use crate::timeline::CallTriggers;
 use crate::trace::Trace;
-use crate::tracer::FAULT_ID_PREFIX;
+use crate::tracer::{FAULT_ID_PREFIX, fault_id};
 
 /// One fault of the plan, or all faults of one kind that the application injected itself.
 #[derive(Clone, Debug, Serialize)]
@@ -19,9 +22,35 @@ pub struct FaultResult {
     /// As it was given on the command line, or else in words.
     pub fault: String,
     pub began: bool,
-    pub affected_calls: u64,
+    #[serde(flatten)]
+    pub counts: FaultCounts,
     /// Why it tested nothing.
     pub warning: Option<String>,
+}
+
+/// The sums of the members of [`FaultImpact`] that have these names.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub struct FaultCounts {
+    pub affected_calls: u64,
+    pub affected_requests: u64,
+    pub affected_attempts: u64,
+}
+
+impl FaultCounts {
+    /// For another client's call: the application's calls on the same key from then on.
+    fn on_key(calls: u64) -> FaultCounts {
+        FaultCounts {
+            affected_calls: calls,
+            affected_requests: calls,
+            affected_attempts: calls,
+        }
+    }
+
+    fn add(&mut self, impact: &FaultImpact) {
+        self.affected_calls += impact.affected_calls;
+        self.affected_requests += impact.affected_requests;
+        self.affected_attempts += impact.affected_attempts;
+    }
 }
 
 /// What is known about a finished run.
@@ -48,18 +77,18 @@ impl FaultEvidence<'_> {
                 _ => None,
             })
             .collect();
-        let mut by_kind: BTreeMap<&str, u64> = BTreeMap::new();
+        let mut by_kind: BTreeMap<&str, FaultCounts> = BTreeMap::new();
         for fault in &self.analysis.application.faults {
             let is_planned =
                 planned_ids.contains(fault.id.as_str()) || fault.id.starts_with(FAULT_ID_PREFIX);
             if !is_planned && Profile::of_fault(&fault.id).is_none() {
-                *by_kind.entry(&fault.kind).or_default() += fault.affected_calls;
+                by_kind.entry(&fault.kind).or_default().add(fault);
             }
         }
-        let injected = by_kind.into_iter().map(|(kind, calls)| FaultResult {
+        let injected = by_kind.into_iter().map(|(kind, counts)| FaultResult {
             fault: format!("{kind} (injected by the application)"),
             began: true,
-            affected_calls: calls,
+            counts,
             warning: None,
         });
         let test_faults = self.plan.scenario.test_faults.iter().enumerate();
@@ -71,8 +100,16 @@ impl FaultEvidence<'_> {
         let began = self.trace.triggers.get(index).is_some_and(Option::is_some);
         let requests = self.trace.requests.iter();
         let affected = requests.filter(|it| began && it.faults.contains(&index));
-        let (fault, affected_calls) = (fault.words(), affected.count() as u64);
-        let problem = match (began, affected_calls) {
+        let affected_calls = affected.count() as u64;
+        let counts = match fault.effect {
+            TestEffect::OtherClient { .. } => FaultCounts::on_key(affected_calls),
+            _ => FaultCounts {
+                affected_calls,
+                ..self.counts(&fault_id(index))
+            },
+        };
+        let fault = fault.words();
+        let problem = match (began, counts.affected_requests) {
             (false, _) => {
                 Some("never started: the test made no such call, or its key was unusable")
             }
@@ -83,7 +120,7 @@ impl FaultEvidence<'_> {
             warning: problem.map(|it| format!("the fault `{fault}` {it}")),
             fault,
             began,
-            affected_calls,
+            counts,
         }
     }
 
@@ -92,13 +129,15 @@ impl FaultEvidence<'_> {
         let mut records = self.steps.iter().filter(|it| it.step == step.name);
         let began =
             records.any(|it| matches!(it.ending, Ending::Done | Ending::Call(CallEnd::Ok(_))));
-        let (affected_calls, missing_key) = match &step.action {
-            Action::Fault { fault, .. } => (self.affected_calls(fault), self.missing_key(fault)),
-            Action::Call { .. } if text.is_some() => (self.triggers.calls_on_key(index), None),
+        let (counts, missing_key) = match &step.action {
+            Action::Fault { fault, .. } => (self.counts(&fault.id), self.missing_key(fault)),
+            Action::Call { .. } if text.is_some() => {
+                (FaultCounts::on_key(self.triggers.calls_on_key(index)), None)
+            }
             _ => return None,
         };
         let fault = text.cloned().unwrap_or_else(|| step.action.words());
-        let problem = match (began, affected_calls, missing_key) {
+        let problem = match (began, counts.affected_requests, missing_key) {
             (false, ..) => Some(match &step.trigger {
                 Trigger::Before(call) => {
                     format!("never started: the application made no call {call}")
@@ -113,22 +152,20 @@ impl FaultEvidence<'_> {
             warning: problem.map(|it| format!("the fault `{fault}` {it}")),
             fault,
             began,
-            affected_calls: if began { affected_calls } else { 0 },
+            counts: if began {
+                counts
+            } else {
+                FaultCounts::default()
+            },
         })
     }
 
-    fn affected_calls(&self, fault: &Fault) -> u64 {
-        let application = &self.analysis.application;
-        if let (Some(At::Keys(keys)), Some(Effect::ExpireMaterial(()))) = (&fault.at, &fault.effect)
-        {
-            // It is a change to a key and has no duration. Its effect is that the key is unusable.
-            let in_region = application.refusals.iter();
-            let in_region = in_region.filter(|it| it.region == keys.region);
-            let unusable = in_region.filter(|it| it.code == "KMSInvalidStateException");
-            return unusable.map(|it| it.attempts as u64).sum();
-        }
-        let same = application.faults.iter().filter(|it| it.id == fault.id);
-        same.map(|it| it.affected_calls).sum()
+    fn counts(&self, id: &str) -> FaultCounts {
+        let (mut counts, all) = (FaultCounts::default(), &self.analysis.application.faults);
+        all.iter()
+            .filter(|it| it.id == id)
+            .for_each(|it| counts.add(it));
+        counts
     }
 
     fn missing_key(&self, fault: &Fault) -> Option<String> {

@@ -298,12 +298,15 @@ impl Runner<'_> {
         &self,
         outcome: ScenarioResult,
         timeline: &TimelineResult,
-        analysis: Analysis,
+        mut analysis: Analysis,
         histories: Option<Histories>,
         trace: Trace,
     ) -> RunResult {
         let (scenario, bindings) = (&self.plan.scenario, self.control.state.bindings());
         let outcome = outcome.judged(scenario);
+        if timeline.exit.is_some_and(|it| it.failure().is_none()) {
+            analysis.application.mark_errors_handled();
+        }
         let evidence = FaultEvidence {
             plan: self.plan,
             steps: &timeline.steps,

@@ -1,11 +1,12 @@
-//! Decides when a test fault begins, which attempts it affects, and when it ends.
+//! Decides which attempts are in the scope of a test fault, and when it ends. The node applies it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use meridian_chaos::{Fault, Service};
 use meridian_kms::Region;
 use meridian_node::Injection;
-use meridian_scenario::{Span, TestEffect, TestFault};
+use meridian_scenario::planned_fault::{FaultScope, PlannedAction, PlannedFault};
 
 use crate::trace::TracedRequest;
 
@@ -17,17 +18,13 @@ const OUTAGE_ATTEMPTS: usize = 10;
 const BRIEF_OUTAGE_REQUESTS: usize = 3;
 const OUTAGE_TIME: Duration = Duration::from_secs(3);
 
-/// What the faults do to one attempt.
-#[derive(Default)]
-pub(crate) struct Decision {
-    pub injection: Injection,
-    pub response_delay: Duration,
-    pub hangs: bool,
-}
-
 /// A fault that has begun.
 pub(crate) struct ActiveFault {
-    pub fault: TestFault,
+    pub planned: PlannedFault,
+    /// The fault that goes with each attempt in scope, unless the whole cluster has it.
+    pub scoped: Option<Arc<Fault>>,
+    /// How many attempts it went with.
+    pub attempts: u64,
     /// The index of the request at which it began.
     pub trigger: usize,
     pub is_over: bool,
@@ -40,14 +37,24 @@ pub(crate) struct ActiveFault {
     refused: usize,
 }
 
-pub(crate) fn duration(span: Span) -> Duration {
-    Duration::from_millis(span.ms().unsigned_abs())
-}
-
 impl ActiveFault {
-    pub fn begin(fault: TestFault, trigger: usize, state: Option<Arc<Region>>) -> ActiveFault {
+    pub fn begin(
+        id: String,
+        planned: PlannedFault,
+        trigger: usize,
+        state: Option<Arc<Region>>,
+    ) -> ActiveFault {
+        let scoped = match &planned.action {
+            PlannedAction::Inject(fault) if planned.scope != FaultScope::Cluster => {
+                let fault = Fault::from_proto((**fault).clone(), id, 0);
+                Some(Arc::new(fault.expect("a planned effect fits its target")))
+            }
+            _ => None,
+        };
         ActiveFault {
-            fault,
+            planned,
+            scoped,
+            attempts: 0,
             trigger,
             is_over: false,
             began: Instant::now(),
@@ -58,51 +65,50 @@ impl ActiveFault {
     }
 
     pub fn has_expired(&self) -> bool {
-        let lasting = self.fault.lasting.map(duration);
+        let lasting = self
+            .planned
+            .end
+            .after
+            .map(|it| Duration::from_millis(it.ms().unsigned_abs()));
         lasting.is_some_and(|it| self.began.elapsed() >= it)
     }
 
-    /// Applies the fault to the newest attempt of a request. Returns whether that can notice it.
+    /// Adds the fault to the newest attempt of a request. Returns whether that can notice it.
     pub fn apply(
         &mut self,
         requests: &[TracedRequest],
         index: usize,
-        decision: &mut Decision,
+        injection: &mut Injection,
     ) -> bool {
         let (trigger, request) = (&requests[self.trigger], &requests[index]);
         if self.is_over || !request.shares_faults_with(trigger) {
             return false;
         }
         let (is_trigger, attempt) = (index == self.trigger, request.attempts.len());
-        let injection = &mut decision.injection;
-        match self.fault.effect.clone() {
-            TestEffect::Refuse { code, attempts } if is_trigger && attempt <= attempts => {
-                injection.refuse = Some(code);
+        let is_in_scope = match self.planned.scope {
+            FaultScope::Attempts(first) => is_trigger && attempt <= first,
+            FaultScope::TestRequests => self.is_in_outage(request, trigger),
+            FaultScope::TestReads(part) => {
+                request.reads_change(part, trigger) && self.count(request)
             }
-            TestEffect::Lose if is_trigger && attempt == 1 => injection.lose_response = true,
-            TestEffect::Delay(by) if is_trigger && attempt == 1 => {
-                decision.response_delay += duration(by);
+            FaultScope::Cluster => {
+                is_trigger || request.may_share_key_with(trigger) && self.count(request)
             }
-            TestEffect::Hang if is_trigger && attempt == 1 => decision.hangs = true,
-            TestEffect::Outage { code, brief } if self.is_in_outage(request, brief) => {
-                injection.refuse = Some(code);
+        };
+        if let Some(fault) = self.scoped.clone().filter(|_| is_in_scope) {
+            self.attempts += 1;
+            // Of several faults, the last one in the scenario wins.
+            match fault.is_on_reads() {
+                true => injection.stale = self.earlier_state.clone().map(|it| (fault, it)),
+                false => injection.faults.insert(0, fault),
             }
-            TestEffect::Stale(part)
-                if request.reads_change(part.0, trigger) && self.count(request) =>
-            {
-                injection.stale = self.earlier_state.clone().map(|it| (part.0, it));
-            }
-            TestEffect::Fault(_) | TestEffect::OtherClient { .. } => {
-                return is_trigger || request.may_share_key_with(trigger) && self.count(request);
-            }
-            _ => return false,
         }
-        true
+        is_in_scope
     }
 
     /// Counts a request towards `until`. Returns whether the fault goes on.
     fn count(&mut self, request: &TracedRequest) -> bool {
-        if let Some(until) = &self.fault.until
+        if let Some(until) = &self.planned.end.until
             && until.region == request.region.as_str()
             && request.attempts.len() == 1
         {
@@ -112,11 +118,12 @@ impl ActiveFault {
         !self.is_over
     }
 
-    fn is_in_outage(&mut self, request: &TracedRequest, is_brief: bool) -> bool {
-        if request.kms_operation().is_none() {
+    fn is_in_outage(&mut self, request: &TracedRequest, trigger: &TracedRequest) -> bool {
+        let is_brief = self.planned.end.on_failover;
+        if Service::of_operation(&request.operation) != Service::of_operation(&trigger.operation) {
             return false;
         }
-        if request.region.as_str() != self.fault.region {
+        if request.region != trigger.region {
             (self.counted, self.is_over) = (0, is_brief);
             return false;
         }
@@ -144,7 +151,8 @@ mod tests {
     /// letters, an operation and an invocation ID.
     fn affected(mut fault: Value, attempts: &[&str]) -> String {
         (fault["region"], fault["operation"]) = (json!("us-test-1"), json!("Encrypt"));
-        let mut fault = ActiveFault::begin(serde_json::from_value(fault).unwrap(), 0, None);
+        let fault: meridian_scenario::TestFault = serde_json::from_value(fault).unwrap();
+        let mut fault = ActiveFault::begin("a".into(), (&fault).into(), 0, None);
         let mut builder = TraceBuilder::default();
         let apply = |attempt: &&str| {
             let words: Vec<&str> = attempt.split(' ').collect();
@@ -157,7 +165,7 @@ mod tests {
                 invocation: Some(words[2].into()),
                 request_id: String::new(),
             });
-            match fault.apply(&builder.trace.requests, index, &mut Decision::default()) {
+            match fault.apply(&builder.trace.requests, index, &mut Injection::default()) {
                 true => 'x',
                 false => '-',
             }

@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
 use meridian_kms::{KeyRef, KeyState, Origin, RegionName, SYMMETRIC_DEFAULT};
-use meridian_node::{ArrivingCall, CallInterceptor, CallOutcome, Interception};
-use meridian_proto::v1::fault::At;
-use meridian_scenario::{TestEffect, TestFault};
+use meridian_node::{ArrivingCall, CallInterceptor, CallOutcome, Injection, Interception};
+use meridian_proto::v1::fault::{At, Effect};
+use meridian_scenario::planned_fault::{PlannedAction, PlannedFault};
+use meridian_scenario::{CallCounter, TestFault};
 
 use crate::app::AppEnv;
 use crate::connection::call_as_key_owner;
-use crate::test_faults::{ActiveFault, Decision};
+use crate::test_faults::ActiveFault;
 use crate::test_runner::{Plugins, RunnerFiles, TestEvent};
 use crate::trace::builder::TraceBuilder;
 use crate::trace::{AttemptEnd, KeyFacts, Trace};
@@ -21,7 +22,7 @@ use crate::trace::{AttemptEnd, KeyFacts, Trace};
 /// How often the runners' events are read while no call arrives.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The start of the IDs of the cluster faults that test faults add.
+/// The start of the IDs of test faults.
 pub(crate) const FAULT_ID_PREFIX: &str = "test-fault-";
 
 pub(crate) struct Tracer {
@@ -35,7 +36,7 @@ struct State {
     files: RunnerFiles,
     builder: TraceBuilder,
     /// The faults that have not begun, by their index, each with the calls that it has counted.
-    waiting: BTreeMap<usize, (TestFault, usize)>,
+    waiting: BTreeMap<usize, (TestFault, CallCounter)>,
     /// Each with the number of its cluster.
     active: BTreeMap<usize, (ActiveFault, usize)>,
     clusters: BTreeMap<usize, CallInterceptor>,
@@ -45,7 +46,7 @@ struct State {
 
 /// A change to a cluster, for the fault with an index.
 enum Change {
-    Begin(CallInterceptor, usize, Box<TestEffect>, Option<KeyRef>),
+    Begin(CallInterceptor, usize, PlannedAction, Option<KeyRef>),
     End(CallInterceptor, usize),
 }
 
@@ -58,7 +59,7 @@ impl Tracer {
             builder,
             waiting: faults
                 .iter()
-                .map(|it| (it.clone(), 0))
+                .map(|it| (it.clone(), CallCounter::new(PlannedFault::from(it).trigger)))
                 .enumerate()
                 .collect(),
             active: BTreeMap::new(),
@@ -97,6 +98,10 @@ impl Tracer {
     /// The trace, once the command has ended.
     pub fn finish(&self) -> Trace {
         let mut state = self.state();
+        state
+            .active
+            .values_mut()
+            .for_each(|(it, _)| it.is_over = true);
         state.catch_up();
         state.builder.trace.clone()
     }
@@ -107,27 +112,16 @@ impl Tracer {
         // A client that gives up must not cancel the changes.
         let decided = tokio::spawn(async move {
             let _changing = tracer.changing.lock().await;
-            let (attempt, decision, changes) = tracer.state().decide(cluster, &call);
+            let (attempt, injection, changes) = tracer.state().decide(cluster, &call);
             tracer.carry_out(changes).await;
-            (attempt, decision)
+            (attempt, injection)
         });
-        let Ok(((request, attempt), decision)) = decided.await else {
+        let Ok(((request, attempt), injection)) = decided.await else {
             return Interception::default();
         };
-        if decision.hangs {
-            return std::future::pending().await;
-        }
-        let injection = decision.injection;
-        let failure = match (&injection.refuse, injection.lose_response) {
-            (Some(_), _) => AttemptEnd::Refused,
-            (None, true) => AttemptEnd::Lost,
-            (None, false) => AttemptEnd::Failed,
-        };
+        let failure = injected_failure(&injection).unwrap_or(AttemptEnd::Failed);
         let after = move |outcome: CallOutcome| {
             async move {
-                if !decision.response_delay.is_zero() {
-                    tokio::time::sleep(decision.response_delay).await;
-                }
                 let mut state = self.state();
                 let request = &mut state.builder.trace.requests[request];
                 request.key = request.key.or(outcome.clone().ok().flatten());
@@ -143,8 +137,8 @@ impl Tracer {
     async fn carry_out(&self, changes: Vec<Change>) {
         for change in changes {
             match change {
-                Change::Begin(cluster, index, effect, key) => {
-                    if let Err(error) = begin(&cluster, index, *effect, key).await {
+                Change::Begin(cluster, index, action, key) => {
+                    if let Err(error) = begin(&cluster, index, action, key).await {
                         // For example, the key is pending deletion by now.
                         tracing::info!(error = format!("{error:#}"), "a test fault did not start");
                         let mut state = self.state();
@@ -184,10 +178,18 @@ impl State {
             let scope = &builder.trace.requests[it.trigger].scope;
             it.is_over || it.has_expired() || !builder.is_current(scope)
         });
-        let in_cluster =
-            ended.filter(|(_, (it, _))| matches!(it.fault.effect, TestEffect::Fault(_)));
-        let end = |(index, (_, cluster))| Change::End(self.clusters[&cluster].clone(), index);
-        in_cluster.map(end).collect()
+        let mut changes = Vec::new();
+        for (index, (fault, cluster)) in ended {
+            let cluster = &self.clusters[&cluster];
+            match (&fault.scoped, &fault.planned.action) {
+                (Some(scoped), _) => cluster.scoped_fault_ended(scoped, fault.attempts),
+                (None, PlannedAction::Inject(_)) => {
+                    changes.push(Change::End(cluster.clone(), index))
+                }
+                (None, PlannedAction::OtherClient { .. }) => {}
+            }
+        }
+        changes
     }
 
     /// Also returns the indexes of the request and of the attempt.
@@ -195,7 +197,7 @@ impl State {
         &mut self,
         cluster: usize,
         call: &ArrivingCall,
-    ) -> ((usize, usize), Decision, Vec<Change>) {
+    ) -> ((usize, usize), Injection, Vec<Change>) {
         let mut changes = self.catch_up();
         let index = self.builder.add_attempt(call);
         let attempt = self.builder.trace.requests[index].attempts.len() - 1;
@@ -206,10 +208,10 @@ impl State {
             self.builder.trace.requests[index].key_facts = facts;
             changes.extend(self.begin_faults(cluster, index));
         }
-        let mut decision = Decision::default();
+        let mut injection = Injection::default();
         let requests = &mut self.builder.trace.requests;
         for (number, (fault, _)) in &mut self.active {
-            if fault.apply(requests, index, &mut decision)
+            if fault.apply(requests, index, &mut injection)
                 && !requests[index].faults.contains(number)
             {
                 requests[index].faults.push(*number);
@@ -217,50 +219,62 @@ impl State {
             }
         }
         changes.extend(self.remove_ended_faults());
-        let injection = &decision.injection;
-        if let (true, Some(id)) = (
-            injection.refuse.is_some() || injection.lose_response,
-            &call.invocation,
-        ) {
+        if let Some(id) = injected_failure(&injection).and(call.invocation.as_ref()) {
             self.files.allow_immediate_retry(id);
         }
-        ((index, attempt), decision, changes)
+        ((index, attempt), injection, changes)
     }
 
     /// Begins the faults that wait for a new request.
     fn begin_faults(&mut self, number: usize, trigger: usize) -> Vec<Change> {
         let (trace, cluster) = (&mut self.builder.trace, &self.clusters[&number]);
         let request = &trace.requests[trigger];
-        let due = self.waiting.extract_if(.., |_, (fault, counted)| {
-            *counted += usize::from(request.is_counted_by(fault));
-            *counted == fault.call
+        let due = self.waiting.extract_if(.., |_, (fault, counter)| {
+            request.is_counted_by(fault) && counter.count(&request.region, &request.operation)
         });
         let mut changes = Vec::new();
         for (index, (fault, _)) in due {
             trace.triggers[index] = Some(trigger);
-            let effect = Box::new(fault.effect.clone());
-            changes.push(Change::Begin(cluster.clone(), index, effect, request.key));
-            let fault = ActiveFault::begin(fault, trigger, cluster.state_of(&request.region));
+            let state = cluster.state_of(&request.region);
+            let fault = ActiveFault::begin(fault_id(index), (&fault).into(), trigger, state);
+            match &fault.scoped {
+                Some(scoped) => cluster.scoped_fault_began(scoped),
+                None => {
+                    let action = fault.planned.action.clone();
+                    changes.push(Change::Begin(cluster.clone(), index, action, request.key));
+                }
+            }
             self.active.insert(index, (fault, number));
         }
         changes
     }
 }
 
-fn fault_id(index: usize) -> String {
+/// How an attempt with these faults ends, if they fail it.
+fn injected_failure(injection: &Injection) -> Option<fn(String) -> AttemptEnd> {
+    let effects = || injection.faults.iter().map(|it| &it.effect);
+    if effects().any(|it| matches!(it, Effect::Refuse(_))) {
+        return Some(AttemptEnd::Refused);
+    }
+    effects()
+        .any(|it| *it == Effect::Lose(()))
+        .then_some(AttemptEnd::Lost)
+}
+
+pub(crate) fn fault_id(index: usize) -> String {
     format!("{FAULT_ID_PREFIX}{}", index + 1)
 }
 
-/// Does what an effect changes in the cluster, if anything.
+/// Begins a fault whose scope is the cluster.
 async fn begin(
     cluster: &CallInterceptor,
     index: usize,
-    effect: TestEffect,
+    action: PlannedAction,
     key: Option<KeyRef>,
 ) -> anyhow::Result<()> {
-    match effect {
-        TestEffect::Fault(fault) => {
-            let mut fault = *fault.0;
+    match action {
+        PlannedAction::Inject(fault) => {
+            let mut fault = *fault;
             fault.id = fault_id(index);
             if let Some(At::Keys(keys)) = &mut fault.at {
                 keys.key_id = keys.key_id.take().or(key.map(|it| it.id.to_string()));
@@ -268,12 +282,11 @@ async fn begin(
             let added = cluster.add_fault(fault).await;
             added.map_err(|status| anyhow!("{}", status.message()))
         }
-        TestEffect::OtherClient { operation, region } => {
+        PlannedAction::OtherClient { operation, region } => {
             let key = key.context("the call does not use a known key")?;
             let answer = call_as_key_owner(cluster, &region, &operation, key).await?;
             answer.map(drop).map_err(|why| anyhow!(why))
         }
-        _ => Ok(()),
     }
 }
 

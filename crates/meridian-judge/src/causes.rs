@@ -114,6 +114,7 @@ impl<'a> Causes<'a> {
                 concerned.contains(region)
             }
             HistoryEvent::FaultEnded { .. } | HistoryEvent::Healed { .. } => false,
+            HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } => false,
             _ if seen.call().is_some_and(|call| !self.has_effect(call)) => false,
             _ => of_key && self.regions_of(seen).any(|it| concerned.contains(&it)),
         }

@@ -78,8 +78,10 @@ impl Shift {
             HistoryEvent::Ok(Returned { call, .. })
             | HistoryEvent::Fail { call, .. }
             | HistoryEvent::Unknown { call, .. }
+            | HistoryEvent::Outcome { call, .. }
             | HistoryEvent::Applied { call, .. } => *call += self.calls,
             HistoryEvent::Saw { region, .. }
+            | HistoryEvent::OtherRequest { region, .. }
             | HistoryEvent::Gone { region, .. }
             | HistoryEvent::Restarted { region, .. }
             | HistoryEvent::PutBack { region, .. }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use meridian_chaos::explain::RequestOutcome;
 use meridian_chaos::{At, Effect, Fault};
 use meridian_kms::{KeyRef, RegionName};
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,27 @@ pub enum HistoryEvent {
         call: u64,
         /// Nothing was wrong inside the region while the call ran.
         sound: bool,
+    },
+    /// The faults that acted on a call, and its explanation. It comes before the end of the call.
+    Outcome {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+        call: u64,
+        outcome: Box<RequestOutcome>,
+    },
+    /// A request to STS or IAM has ended, or a message of a stream.
+    OtherRequest {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+        region: usize,
+        operation: String,
+        /// The same for each retry of a request.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        invocation: Option<String>,
+        /// The error code, if the client got one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        code: Option<String>,
+        outcome: Box<RequestOutcome>,
     },
     /// A region has agreed on the change that a call asked for.
     Applied {
@@ -198,6 +220,8 @@ impl HistoryEvent {
             HistoryEvent::Ok(returned) => Some(returned.at_ms),
             HistoryEvent::Fail { at_ms, .. }
             | HistoryEvent::Unknown { at_ms, .. }
+            | HistoryEvent::Outcome { at_ms, .. }
+            | HistoryEvent::OtherRequest { at_ms, .. }
             | HistoryEvent::Applied { at_ms, .. }
             | HistoryEvent::Saw { at_ms, .. }
             | HistoryEvent::Gone { at_ms, .. }
@@ -220,6 +244,8 @@ impl HistoryEvent {
             HistoryEvent::Ok(returned) => returned.at_ms = now_ms,
             HistoryEvent::Fail { at_ms, .. }
             | HistoryEvent::Unknown { at_ms, .. }
+            | HistoryEvent::Outcome { at_ms, .. }
+            | HistoryEvent::OtherRequest { at_ms, .. }
             | HistoryEvent::Applied { at_ms, .. }
             | HistoryEvent::Saw { at_ms, .. }
             | HistoryEvent::Gone { at_ms, .. }
@@ -240,6 +266,7 @@ impl HistoryEvent {
         let (one, other) = match self {
             HistoryEvent::Invoke(call) => (Some(call.region), call.to),
             HistoryEvent::Saw { region, .. }
+            | HistoryEvent::OtherRequest { region, .. }
             | HistoryEvent::Gone { region, .. }
             | HistoryEvent::Restarted { region, .. }
             | HistoryEvent::PutBack { region, .. } => (Some(*region), None),
@@ -253,6 +280,7 @@ impl HistoryEvent {
             HistoryEvent::Ok(_)
             | HistoryEvent::Fail { .. }
             | HistoryEvent::Unknown { .. }
+            | HistoryEvent::Outcome { .. }
             | HistoryEvent::Applied { .. }
             | HistoryEvent::FaultEnded { .. }
             | HistoryEvent::RegionAdded { .. }
@@ -269,8 +297,10 @@ impl HistoryEvent {
             HistoryEvent::Ok(returned) => Some(returned.call),
             HistoryEvent::Fail { call, .. }
             | HistoryEvent::Unknown { call, .. }
+            | HistoryEvent::Outcome { call, .. }
             | HistoryEvent::Applied { call, .. } => Some(*call),
             HistoryEvent::Saw { .. }
+            | HistoryEvent::OtherRequest { .. }
             | HistoryEvent::Gone { .. }
             | HistoryEvent::Told { .. }
             | HistoryEvent::Healed { .. }
@@ -284,13 +314,14 @@ impl HistoryEvent {
         }
     }
 
-    /// Whether a history file with this event needs format version 3.
-    pub fn needs_version_3(&self) -> bool {
-        matches!(
-            self,
+    /// The oldest version of the history format that has this event.
+    pub fn format_version(&self) -> u32 {
+        match self {
+            HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } => 4,
             HistoryEvent::RegionAdded { .. }
-                | HistoryEvent::Reset { .. }
-                | HistoryEvent::Restored { .. }
-        )
+            | HistoryEvent::Reset { .. }
+            | HistoryEvent::Restored { .. } => 3,
+            _ => 1,
+        }
     }
 }

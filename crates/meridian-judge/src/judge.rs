@@ -100,6 +100,15 @@ impl Judge {
         self.kept = Some(Vec::new());
     }
 
+    /// Whether a call has begun and not ended.
+    pub fn is_open(&self, call: u64) -> bool {
+        self.open.contains_key(&call)
+    }
+
+    pub fn keeps_history(&self) -> bool {
+        self.kept.is_some()
+    }
+
     /// Has a promise been broken?
     pub fn has_objected(&self) -> bool {
         self.verdict.violation.is_some()
@@ -122,10 +131,14 @@ impl Judge {
         if self.has_objected() {
             return;
         }
-        self.now_ms = seen.at_ms().unwrap_or(self.now_ms);
         if let Some(kept) = &mut self.kept {
             kept.push(seen.clone());
         }
+        if let HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } = seen {
+            // No guarantee depends on them.
+            return;
+        }
+        self.now_ms = seen.at_ms().unwrap_or(self.now_ms);
         if self.restoring > 0
             && let HistoryEvent::Saw { region, key, .. } = seen
         {

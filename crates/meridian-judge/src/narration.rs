@@ -95,6 +95,14 @@ impl<'a> Narration<'a> {
                 format!("fault {kind} starts: {}", flat(fault))
             }
             HistoryEvent::FaultEnded { id, .. } => format!("fault {id} ends"),
+            HistoryEvent::Outcome { call, outcome, .. } => match &outcome.explanation {
+                Some(explanation) => format!("request {call}: {}", explanation.text),
+                None => format!(
+                    "request {call} is affected by {}",
+                    outcome.faults.join(", ")
+                ),
+            },
+            HistoryEvent::OtherRequest { operation, .. } => format!("{operation} ends"),
             HistoryEvent::RegionAdded { name, .. } => format!("{name} starts"),
             HistoryEvent::Reset { .. } => "the cluster is reset".into(),
             HistoryEvent::Restored { .. } => "the regions start from a snapshot".into(),

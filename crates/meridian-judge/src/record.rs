@@ -1,8 +1,8 @@
 //! A history as a file: JSON lines, the first of which names the format, its version and the
 //! regions at the start. A durable format: golden bytes are under test.
 //!
-//! Version 3 adds the lines `region_added`, `reset` and `restored`. A history without them is
-//! written as version 1, which earlier releases read.
+//! Version 3 adds the lines `region_added`, `reset` and `restored`, and version 4 `outcome` and
+//! `other_request`. A history is written as the oldest version that has all its lines.
 
 use std::io::{self, BufRead};
 
@@ -12,11 +12,8 @@ use serde::{Deserialize, Serialize};
 use crate::history::HistoryEvent;
 use crate::{Judge, Verdict};
 
-/// The version of a history in which no event [needs version 3](HistoryEvent::needs_version_3).
+/// The version of a history without events.
 pub const VERSION: u32 = 1;
-
-/// The version of all other histories.
-pub const VERSION_3: u32 = 3;
 
 /// The name that the first line begins with.
 const FORMAT: &str = "meridian history";
@@ -48,7 +45,7 @@ pub enum HistoryError {
     #[error("not a history file: the first line is not a history header")]
     NoHeader,
     /// Written by a later release.
-    #[error("unsupported history version {0}; this release reads versions 1 and 3")]
+    #[error("unsupported history version {0}; this release reads versions 1, 3 and 4")]
     Version(u32),
     /// The header has a member of the wrong kind.
     #[error("in the first line of the history, {0}")]
@@ -175,11 +172,11 @@ fn read_header(line: &[u8]) -> Result<Header, HistoryError> {
     if value["format"] != FORMAT {
         return Err(HistoryError::NoHeader);
     }
-    let no_version = HistoryError::Header("`version` must be the number 1 or 3, without quotes");
+    let no_version = HistoryError::Header("`version` must be the number 1, 3 or 4, without quotes");
     let no_regions = HistoryError::Header("`regions` must be a list of names such as eu-west-1");
     let version = value["version"].as_u64().ok_or(no_version)?;
     match u32::try_from(version).unwrap_or(u32::MAX) {
-        VERSION | VERSION_3 => serde_json::from_value(value).map_err(|_| no_regions),
+        VERSION | 3 | 4 => serde_json::from_value(value).map_err(|_| no_regions),
         other => Err(HistoryError::Version(other)),
     }
 }
@@ -213,10 +210,8 @@ pub fn judge_stream<R: BufRead>(
 impl History {
     /// The text of the file.
     pub fn write(&self) -> String {
-        let version = match self.seen.iter().any(HistoryEvent::needs_version_3) {
-            true => VERSION_3,
-            false => VERSION,
-        };
+        let versions = self.seen.iter().map(HistoryEvent::format_version);
+        let version = versions.max().unwrap_or(VERSION);
         let mut text = header(self.first_regions(), version);
         for seen in &self.seen {
             text += &line(seen);

@@ -19,7 +19,7 @@ use crate::key::Key;
 use crate::key_set::{KeyState, Origin, RegisteredMaterial, SYMMETRIC_DEFAULT};
 use crate::planning::external;
 use crate::planted::{Bug, is_planted};
-use crate::reason::ReasonKind;
+use crate::reason::{ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::request::{Context, Halt, Naming, Operation, Request};
 
@@ -220,7 +220,7 @@ fn not_decrypted(key: &Key, material: &MaterialId, region: &RegionName) -> KmsEr
                 "The ciphertext names key material {material}, which the key in {region} does not \
                  have. Its other key material does not decrypt it with this encryption context."
             ),
-        ),
+        ).with_detail(ReasonDetail::UnknownMaterial(key.key, *material)),
     }
 }
 

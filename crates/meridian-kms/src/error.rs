@@ -7,7 +7,7 @@
 use std::fmt;
 
 use crate::arn::{KeyRef, RegionName};
-use crate::reason::{Reason, ReasonKind};
+use crate::reason::{Reason, ReasonDetail, ReasonKind};
 
 macro_rules! error_codes {
     ($($(#[$doc:meta])* $code:ident),* $(,)?) => {
@@ -205,6 +205,13 @@ impl KmsError {
         self.with_reason(Reason::new(kind, text))
     }
 
+    /// Adds what the region found to the reason.
+    pub(crate) fn with_detail(mut self, detail: ReasonDetail) -> KmsError {
+        let from_code = || Reason::from_code(self.code.name(), self.message.as_deref());
+        let reason = self.reason.take().map_or_else(from_code, |it| *it);
+        self.with_reason(reason.with_detail(detail))
+    }
+
     pub(crate) fn with_reason(mut self, reason: Reason) -> KmsError {
         self.reason = Some(Box::new(reason));
         self
@@ -237,7 +244,13 @@ impl KmsError {
 
     /// A well-formed identifier that names no key here.
     pub fn no_such_key(key: &KeyRef, region: &RegionName) -> KmsError {
+        let why = format!(
+            "The caller's account has no such key in {region}. Check the region and the account; \
+             a multi-Region key exists only where it was replicated."
+        );
         KmsError::not_found(format!("Key '{}' does not exist", key.arn(region)))
+            .because(ReasonKind::NotFound, why)
+            .with_detail(ReasonDetail::KeyNotFound(*key))
     }
 
     /// Material that is not the one this key expects, named by `id`.
@@ -256,6 +269,7 @@ impl KmsError {
                 "Region {region} could not be reached. Nothing was changed; retry the request."
             ),
         )
+        .with_detail(ReasonDetail::RegionUnreachable(region.clone()))
     }
 }
 

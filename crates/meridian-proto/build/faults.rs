@@ -17,6 +17,7 @@ pub fn generate(pool: &DescriptorPool) -> String {
     };
     let (at, places_option) = (oneof("at"), extension(pool, "places"));
     let (mut kinds, mut numbers, mut count) = (String::new(), String::new(), 0);
+    let mut effects = String::new();
     for effect in oneof("effect").fields() {
         let (options, name) = (effect.options(), effect.name());
         let options = options.get_extension(&places_option);
@@ -38,6 +39,11 @@ pub fn generate(pool: &DescriptorPool) -> String {
                 "(fault::At::{place}(_), fault::Effect::{effect}(_)) => Ok({count}),"
             )
             .expect("a String takes all");
+            writeln!(
+                effects,
+                "{count} => fault::Effect::{effect}(Default::default()),"
+            )
+            .expect("a String takes all");
             count += 1;
         }
         let effect = pascal_case(name);
@@ -47,6 +53,12 @@ pub fn generate(pool: &DescriptorPool) -> String {
     format!(
         "impl crate::FaultKind {{
             pub const ALL: [crate::FaultKind; {count}] = [{kinds}];
+
+            /// The effect of the kind with this number, with default parameters.
+            #[allow(clippy::unit_arg)]
+            pub fn default_effect(number: usize) -> Option<fault::Effect> {{
+                Some(match number {{ {effects} _ => return None }})
+            }}
 
             /// The number in [`ALL`](Self::ALL) of an effect at a place.
             ///

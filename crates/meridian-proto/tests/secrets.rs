@@ -61,6 +61,7 @@ fn forwarded_calls_and_facts_are_not_shown() {
             SECRET,
         ))),
         applied_index: 7,
+        outcome: None,
     };
     let shown = format!("{answer:?}");
     assert_hidden(&shown);

@@ -2,7 +2,6 @@
 
 import { card, heading } from "#page/board.js";
 import { element, folded, table, unbroken } from "#page/dom.js";
-import { codeName, kinds, outcome, requests } from "#page/refusals.js";
 import { count, duration, keyName, list, moment } from "#page/words.js";
 
 export function advice(application) {
@@ -26,19 +25,26 @@ export function operations({ operations }) {
 /** More causes than this are folded, so that the application's output stays in view. */
 const CAUSES_SHOWN = 4;
 
-/** The requests that failed at least once, by cause. Those that never succeeded come first. */
-export function causes(refusals) {
-  const rows = kinds(refusals).map((kind) => {
-    const [first] = kind;
-    const lost = first.answered_after_ms === null;
-    const codes = [first.code, first.then].filter(Boolean).map(codeName);
+const RESULTS = {
+  failed: "failed",
+  old_data: "returned old data",
+  resolved: "resolved later",
+  handled: "handled",
+  retried: "succeeded on retry",
+};
+
+/** The requests that failed or returned old data, by cause. */
+export function causes(summaries) {
+  const rows = summaries.map((it) => {
+    const hasFailed = it.result === "failed";
+    const line = ({ text, advice }) => (advice ? `${text} ${advice}` : text);
     return [
-      unbroken(requests(kind)),
-      element("code", {}, codes.join(", then ")),
-      element("span", { class: "cause" }, unbroken(first.cause)),
-      String(kind.length),
-      moment(first.at_ms),
-      element("span", { class: lost ? "bad" : "" }, outcome(kind)),
+      unbroken(`${it.operation} in ${it.region}`),
+      it.error ? element("code", {}, it.error) : "",
+      it.explanations.map((each) => element("span", { class: "cause" }, unbroken(line(each)))),
+      String(it.requests),
+      moment(it.first_at_ms),
+      element("span", { class: hasFailed ? "bad" : "" }, RESULTS[it.result]),
     ];
   });
   const headings = ["Request", "Error", "Cause", "Count", "First at", "Outcome"];
@@ -46,7 +52,7 @@ export function causes(refusals) {
   return element(
     "div",
     { class: "causes" },
-    element("h2", {}, "Failed requests and their causes"),
+    element("h2", {}, "Errors, stale reads and their causes"),
     table(headings, rows),
     more.length > 0 && folded(count(more.length, "more cause"), () => table(headings, more)),
   );

@@ -130,11 +130,12 @@ const LEARN = {
     }
   },
 
-  refused(cluster, { at_ms, region, operation, key_id, code, message, reason }) {
-    const key = key_id && [...cluster.keys.keys()].find((it) => key_id.endsWith(keyName(it)));
+  refused(cluster, { at_ms, region, operation, key_id, code, message, reason, explanation }) {
+    const named = key_id && [...cluster.keys.keys()].find((it) => key_id.endsWith(keyName(it)));
     const where = cluster.regions[region];
     const cause = message || reason?.text || "";
-    addRefusal(cluster, { at_ms, region: where, operation, key, code, cause });
+    const [key, id] = [explanation?.key ?? named, explanation?.alias];
+    addRefusal(cluster, { at_ms, region: where, operation, key, id, code, cause, explanation });
     for (const list of [cluster.refusals, cluster.refusalRuns]) {
       while (list[0].at_ms < at_ms - KEPT_MS) list.shift();
     }

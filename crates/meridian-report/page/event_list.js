@@ -135,7 +135,10 @@ export function eventList(look, { endpoint, recording, requestsLink } = {}) {
     return element(
       "div",
       { class: "details" },
-      cause && link("Cause:", cause),
+      it.explanation &&
+        !it.cause.startsWith(it.explanation.text) &&
+        element("p", {}, `${it.explanation.text} ${it.explanation.advice ?? ""}`),
+      cause && link(it.explanation.certainty === "certain" ? "Cause:" : "Possible cause:", cause),
       it.type === "refused" && requestsLink && element("p", {}, requestsLink(it)),
       others.slice(-2).map((other) => link("Active fault:", other)),
       texts.length > 0 && copyButtons(texts, id),

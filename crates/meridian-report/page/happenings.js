@@ -95,14 +95,14 @@ export function faultTurns({ faults }) {
 
 const ARN = /arn:[\w-]+:kms:[\w-]+:(\d{12}):(key|alias)\/([\w/-]+)/;
 
-/** The key or the alias that a refusal names. */
+/** The key or the alias in an error message, for the command that repeats the request. */
 function named(message) {
   const [, account, kind, id] = ARN.exec(message) ?? [];
   if (!id) return {};
   return kind === "key" ? { key: `${account}/${id}` } : { id: `alias/${id}` };
 }
 
-/** The same with names in place of ARNs. */
+/** A message with names in place of ARNs. */
 function unarned({ keys }, message) {
   return message.replaceAll(new RegExp(ARN, "g"), (_, account, kind, id) => {
     if (kind === "alias") return id;
@@ -120,57 +120,40 @@ export function idOf({ at_ms, type, region, key, material, to, alias, fault, ope
     .replaceAll(/[^\w-]/g, "_");
 }
 
-/** Whether the text of a refusal names this key state, as in `is pending deletion`. */
-function namesState(text, state) {
-  const named = /had no key material|lacked key material/.test(text) ? "pending import" : text;
-  const letters = named.replaceAll(" ", "").toLowerCase();
-  return state !== "Enabled" && letters.includes(state.toLowerCase());
-}
+/** For each cause, the changes in the request's region that lead to it, and those that end it. */
+const CHANGES = {
+  key_disabled: [["DisableKey", "CancelKeyDeletion"], ["EnableKey"]],
+  key_pending_deletion: [["ScheduleKeyDeletion"], ["CancelKeyDeletion"]],
+  key_not_found: [["gone"], ["CreateKey", "ReplicaCreated"]],
+  key_not_replicated: [["ReplicateKey"], []],
+  alias_not_found: [["DeleteAlias"], ["CreateAlias"]],
+  replica_creating: [["ReplicaCreated"], []],
+  primary_changing: [["UpdatePrimaryRegion"], []],
+  material_missing: [
+    ["DeleteImportedKeyMaterial", "MaterialExpired", "CreateKey", "ReplicaCreated"],
+    ["ImportKeyMaterial"],
+  ],
+  import_missing: [["ImportKeyMaterial"], []],
+  import_not_replicated: [["ImportKeyMaterial"], []],
+  rotation_pending: [["ImportKeyMaterial"], []],
+};
 
-/** A refusal has its exact time, but a running cluster notices a change up to so much later. */
-const NOTICED_MS = 150;
-
-/** Why a call was refused: a fault that refuses calls, or the change that its key is in. */
-export function causeOf(cluster, refusal) {
-  const { at_ms, region, operation, code, cause } = refusal;
-  const refuses = ({ fault: { calls, refuse } }) =>
-    calls?.region === region &&
-    refuse?.code === code &&
-    (calls.operation ?? operation) === operation;
-  const fault = faultsAt(cluster, at_ms).find(refuses);
+/** The event for what the explanation of a failed request names: a fault, or else a change. */
+export function causeOf({ faults, changes }, { at_ms, region, explanation }) {
+  if (!explanation) return undefined;
+  // A running cluster reports a request at once, and a fault or a change a little later.
+  const blamed = faults.filter((it) => explanation.faults.includes(it.id));
+  const fault = blamed.findLast((it) => it.began_ms <= at_ms) ?? blamed[0];
   if (fault) return { at_ms: fault.began_ms, type: "fault began", fault };
-  const place = cluster.regions.indexOf(region);
-  const isHere = (it) => it.region === region && it.at_ms <= at_ms + NOTICED_MS;
-  if (code === "NotFoundException") return causeOfAbsence(cluster, refusal);
-  if (/not been imported (for|into every) replica|is pending rotation/.test(cause)) {
-    const waits = ({ key, material }) =>
-      cluster.keys.get(key).spans[place].some((span) => {
-        const state = span.snapshot.materials.find((it) => it.id === material)?.state;
-        return span.to_ms > at_ms && state?.startsWith("PENDING");
-      });
-    const isImport = (it) => isHere(it) && it.isNew && it.key === refusal.key;
-    return cluster.changes.findLast((it) => isImport(it) && waits(it));
-  }
-  const lives = refusal.key ? [cluster.keys.get(refusal.key)] : [...cluster.keys.values()];
-  const isThen = (it) =>
-    it.from_ms <= at_ms + NOTICED_MS && it.to_ms > at_ms && namesState(cause, it.state);
-  const [life, another] = lives.filter((it) => it?.spans[place]?.some(isThen));
-  if (!life || another) return undefined;
-  const spans = life.spans[place];
-  const { state } = spans.find(isThen);
-  const before = spans.slice(0, spans.findIndex(isThen)).findLast((it) => it.state !== state);
-  const isFirst = (it) => it.key === life.key && isHere(it) && it.at_ms >= (before?.to_ms ?? 0);
-  return cluster.changes.find(isFirst);
-}
-
-/** What a region does not find was deleted there, or is still on its way. */
-function causeOfAbsence({ changes }, { at_ms, region, key, id }) {
-  const explains = (it) =>
-    it.type === "ReplicateKey"
-      ? it.key === key && it.to === region
-      : it.region === region &&
-        ((it.type === "gone" && it.key === key) || (it.type === "DeleteAlias" && it.alias === id));
-  return changes.findLast((it) => it.at_ms <= at_ms + NOTICED_MS && explains(it));
+  const [begins, ends] = CHANGES[explanation.cause] ?? [[], []];
+  const related = changes.filter(
+    (it) =>
+      (it.region === region || it.to === region) &&
+      (explanation.alias ? it.alias === explanation.alias : it.key === explanation.key) &&
+      (begins.includes(it.type) || ends.includes(it.type)),
+  );
+  const next = firstAfter(related, at_ms);
+  return [related[next - 1], related[next]].find((it) => begins.includes(it?.type));
 }
 
 /** The faults that were there when something happened, and may have to do with it. */

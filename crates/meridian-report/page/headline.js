@@ -31,7 +31,7 @@ function details({ application, cases, violation, warnings, promises, output }, 
     failed.map((it) => why(element("code", {}, it.name), ` ${it.failure}`)),
     application && element("p", {}, answered(application)),
     warnings.map((it) => why(element("strong", {}, "Warning: "), it)),
-    application?.refusals.length > 0 && causes(application.refusals),
+    application?.causes.length > 0 && causes(application.causes),
     output && applicationOutput(output),
     application &&
       violation &&

@@ -12,8 +12,8 @@ pub(crate) fn fault(_: &mut SchemaGenerator) -> Schema {
         // A step says it with `for`.
         fields.remove("duration_ms");
     }
-    schema["description"] = "A fault, written as for POST /chaos/faults.".into();
-    schema["type"] = json!(["object", "null"]);
+    schema["description"] = "A fault, written as for --fault or POST /chaos/faults.".into();
+    schema["type"] = json!(["object", "string", "null"]);
     Schema::try_from(schema).expect("an object is a schema")
 }
 

@@ -3,8 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use meridian_chaos::Service;
 use meridian_input::number::whole;
-use meridian_kms::{Operation, RegionName};
+use meridian_kms::iam::GET_CALLER_IDENTITY;
+use meridian_kms::{RegionName, WATCH_KEY_SET};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -16,17 +18,52 @@ use serde::Deserialize;
 pub struct NthCall {
     /// Any when left out.
     pub region: Option<RegionName>,
-    /// What is called.
-    pub operation: Operation,
+    /// An operation of KMS, STS or IAM.
+    pub operation: String,
     /// Counted from 1.
     pub number: usize,
 }
 
 impl NthCall {
     /// Is a call of this operation in this region one of those that are counted?
-    pub fn counts(&self, region: &RegionName, operation: Operation) -> bool {
+    pub fn counts(&self, region: &RegionName, operation: &str) -> bool {
         let here = self.region.as_ref().is_none_or(|it| it == region);
         here && self.operation == operation
+    }
+}
+
+/// Counts an application's requests up to the one that triggers a step or a test fault.
+pub struct CallCounter {
+    wanted: NthCall,
+    counted: usize,
+}
+
+impl CallCounter {
+    pub fn new(wanted: NthCall) -> CallCounter {
+        CallCounter { wanted, counted: 0 }
+    }
+
+    pub fn waits_for(&self, region: &RegionName, operation: &str) -> bool {
+        self.counted < self.wanted.number && self.wanted.counts(region, operation)
+    }
+
+    /// Takes a request that is no retry. Returns whether it is the trigger.
+    pub fn count(&mut self, region: &RegionName, operation: &str) -> bool {
+        let is_counted = self.waits_for(region, operation);
+        self.counted += usize::from(is_counted);
+        is_counted && self.counted == self.wanted.number
+    }
+}
+
+pub(crate) fn check_trigger(operation: &str) -> Result<(), String> {
+    match Service::of_operation(operation) {
+        None => Err(format!(
+            "AWS KMS has no operation {operation:?}, nor has STS or IAM"
+        )),
+        Some(_) if [GET_CALLER_IDENTITY, WATCH_KEY_SET].contains(&operation) => Err(format!(
+            "{operation} cannot be a trigger; to affect it, use a fault with --operation {operation}"
+        )),
+        Some(_) => Ok(()),
     }
 }
 
@@ -35,7 +72,7 @@ impl fmt::Display for NthCall {
         if let Some(region) = &self.region {
             write!(f, "{region}:")?;
         }
-        f.write_str(self.operation.name())?;
+        f.write_str(&self.operation)?;
         match self.number {
             1 => Ok(()),
             more => write!(f, "#{more}"),
@@ -60,8 +97,7 @@ impl FromStr for NthCall {
                         .map_err(|_| format!("{name:?} is not a region name"))
                 })
                 .transpose()?,
-            operation: Operation::from_name(operation)
-                .ok_or_else(|| format!("AWS KMS has no operation {operation:?}"))?,
+            operation: check_trigger(operation).map(|()| operation.to_owned())?,
             number: number.ok_or_else(|| format!("{text:?} needs a number from 1 after #"))?,
         })
     }

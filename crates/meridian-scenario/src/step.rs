@@ -6,12 +6,13 @@ use meridian_proto::proto_json;
 use meridian_proto::v1;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::action::{Action, ExpectedProbe, Heal, Probe};
 use crate::call::Call;
 use crate::condition::Condition;
 use crate::expectation::Expectation;
+use crate::fault_syntax::{ShortAction, ShortFault};
 use crate::nth_call::NthCall;
 use crate::scenario::Lags;
 use crate::span::Span;
@@ -99,11 +100,12 @@ struct StepLine {
     call: Option<Call>,
     /// The expected result of `call`. With `probe`, only `ok` or `fails`. Default: `ok`.
     expect: Option<Expectation>,
-    /// Injects a fault, written as for `POST /chaos/faults`. Its `id` defaults to the step's name,
+    /// Injects a fault, written as for `--fault`, such as `cut eu-west-1`, or as for
+    /// `POST /chaos/faults`. Its `id` defaults to the step's name,
     /// and its `key_id` can be the name of a key.
     #[serde(default)]
     #[schemars(schema_with = "crate::fault_schema::fault")]
-    fault: Option<Map<String, Value>>,
+    fault: Option<Value>,
     /// With `fault`: how long the fault lasts. Without it, a `heal` step must end the fault.
     #[serde(rename = "for")]
     lasting: Option<Span>,
@@ -137,6 +139,7 @@ impl TryFrom<StepLine> for Step {
 
     fn try_from(mut line: StepLine) -> Result<Step, String> {
         let name = std::mem::take(&mut line.step);
+        line.expand_short_fault()?;
         let trigger = line.trigger()?;
         let delay = match (line.delay.take(), &trigger) {
             (Some(_), Trigger::At(_) | Trigger::Every { .. }) => {
@@ -157,6 +160,27 @@ impl TryFrom<StepLine> for Step {
 }
 
 impl StepLine {
+    /// Replaces a fault in the short syntax with the fields that it stands for.
+    fn expand_short_fault(&mut self) -> Result<(), String> {
+        let Some(Value::String(text)) = &self.fault else {
+            return Ok(());
+        };
+        let short = ShortFault::parse(text).map_err(|why| format!("not a valid fault: {why}"))?;
+        let ShortAction::Fault(fault) = short.action else {
+            return Err("an operation is not a fault: use `call`".into());
+        };
+        if self.at.and(short.at).is_some() || self.before.is_some() && short.before.is_some() {
+            return Err("both the step and its fault have a trigger: remove one".into());
+        }
+        if self.lasting.and(short.lasting).is_some() {
+            return Err("both the step and its fault have `for`: remove one".into());
+        }
+        self.fault = Some(proto_json::to_json("Fault", &*fault));
+        (self.at, self.lasting) = (self.at.or(short.at), self.lasting.or(short.lasting));
+        self.before = self.before.take().or(short.before);
+        Ok(())
+    }
+
     fn trigger(&mut self) -> Result<Trigger, String> {
         let every = self.every.take().map(|period| Trigger::Every {
             first: self.at.take().unwrap_or_default(),
@@ -235,7 +259,7 @@ impl StepLine {
         let Some(fault) = self.fault.take() else {
             return Ok(None);
         };
-        let json = Value::Object(fault).to_string();
+        let json = fault.to_string();
         let mut fault: v1::Fault = proto_json::from_json("Fault", &json)
             .map_err(|why| format!("not a valid fault: {why}"))?;
         if fault.duration_ms.is_some() {

@@ -8,6 +8,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::fault_syntax::{ShortAction, ShortFault};
 use crate::span::Span;
 
 /// A fault that starts at one call of one test. `meridian hunt` writes these for its findings.
@@ -26,7 +27,7 @@ pub struct TestFault {
     pub function: Option<String>,
     /// The region of the call.
     pub region: String,
-    /// The KMS operation of the call. With the effect `fault`, also an STS or IAM operation.
+    /// The KMS, STS or IAM operation of the call. `stale` and `other_client` need one of KMS.
     pub operation: String,
     /// Which of the matching calls triggers the fault, starting at 1. Retries are not counted.
     #[serde(default = "first")]
@@ -133,7 +134,7 @@ impl From<StalePart> for String {
     }
 }
 
-/// A fault in the JSON of `POST /chaos/faults`.
+/// A fault in the short syntax, or in the JSON of `POST /chaos/faults`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "Value", into = "Value")]
 pub struct ClusterFault(pub Box<v1::Fault>);
@@ -142,6 +143,21 @@ impl TryFrom<Value> for ClusterFault {
     type Error = String;
 
     fn try_from(json: Value) -> Result<ClusterFault, String> {
+        if let Value::String(text) = &json {
+            return match ShortFault::parse(text)
+                .map_err(|why| format!("not a valid fault: {why}"))?
+            {
+                ShortFault {
+                    action: ShortAction::Fault(fault),
+                    at: None,
+                    before: None,
+                    lasting: None,
+                } => Ok(ClusterFault(fault)),
+                _ => {
+                    Err("write only the effect and the target here, such as `cut eu-west-1`".into())
+                }
+            };
+        }
         let fault = proto_json::from_json("Fault", &json.to_string());
         let fault = fault.map_err(|why| format!("not a valid fault: {why}"))?;
         Ok(ClusterFault(Box::new(fault)))

@@ -6,17 +6,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use meridian_chaos::explain::RequestEnd;
 use meridian_kms::{ErrorCode, KmsError, Reason};
 
 pub(crate) const REFUSED_BY_FAULT: &str = "A fault refused the request.";
 
 /// AWS's text of a ThrottlingException. A request quota has another one.
 pub(crate) const THROTTLED_BY_FAULT: &str = "Rate exceeded";
-
-/// Whether an error with this message comes from a `refuse` fault.
-pub fn is_injected(message: Option<&str>) -> bool {
-    matches!(message, Some(REFUSED_BY_FAULT | THROTTLED_BY_FAULT))
-}
 
 /// Why a call failed: AWS's answer, or what only a cluster can suffer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,6 +91,21 @@ impl CallError {
         match self {
             CallError::Kms(error) => error.reason.as_deref(),
             _ => None,
+        }
+    }
+
+    /// The failure as evidence for its explanation.
+    pub fn request_end(&self) -> RequestEnd<'static> {
+        let (code, message) = (self.code(), self.message());
+        match self {
+            CallError::Kms(_) | CallError::Injected { .. } => {
+                let from_code = || Reason::from_code(code, message.as_deref());
+                let reason = self.reason().cloned().unwrap_or_else(from_code);
+                RequestEnd::Rejected { code, reason }
+            }
+            _ => RequestEnd::Unavailable {
+                message: message.unwrap_or_default().into_owned(),
+            },
         }
     }
 

@@ -17,6 +17,7 @@ mod leader;
 mod node;
 mod other_regions;
 mod race;
+mod stale_read;
 pub mod time_limits;
 mod view;
 
@@ -24,8 +25,9 @@ pub use call::{
     Settled, answer_to, may_answer_at_once, pass_on, refusal_by_fault, serve, serve_at_leader,
     settle,
 };
-pub use error::{CallError, is_injected};
+pub use error::CallError;
 pub use iam::serve_iam;
 pub use leader::barrier;
 pub use node::{Attempt, IamNode, IamResult, KmsNode, Leader, Link, Member, NotCommitted, Peers};
+pub use stale_read::{confirm_stale_read, possible_stale_read};
 pub use view::{Views, spread_grants, view_of};

@@ -16,6 +16,7 @@ impl World {
         let Some(client) = self.clients.by_call.remove(&call) else {
             return;
         };
+        self.record_outcome(call, None);
         self.log.note(self.now_ms, "unknown", &[call], || {
             format!("request {call}")
         });

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use meridian_chaos::{CallEffects, Effect, Staleness, call_key_names};
+use meridian_chaos::{CallEffects, Effect, Service, Stage, Staleness, call_key_names};
 use meridian_kms::{AccountId, Consistency, Request, Response};
 use meridian_serving::{CallError, pass_on, refusal_by_fault};
 
@@ -26,6 +26,7 @@ pub(crate) struct Call {
     /// How old the view is that answers it.
     pub(crate) staleness: Staleness,
     pub(crate) effects: CallEffects,
+    pub(crate) stage: Stage,
     pub(crate) ended: Option<CallResult>,
 }
 
@@ -44,6 +45,7 @@ impl World {
             may_lag: false,
             staleness: Staleness::default(),
             effects: CallEffects::default(),
+            stage: Stage::Arrived,
             ended: None,
         };
         self.calls.insert(id, Box::new(call));
@@ -85,7 +87,7 @@ impl World {
         let effects = self.receive(id);
         let delay_ms = i64::try_from(effects.delay_ms).unwrap_or(i64::MAX / 2);
         if let Some(call) = self.calls.get_mut(&id) {
-            call.effects = effects;
+            (call.effects, call.stage) = (effects, Stage::Delayed);
         }
         self.after(delay_ms, Event::CallAdmitted(id));
     }
@@ -105,20 +107,38 @@ impl World {
             }
             false => Vec::new(),
         };
+        let account = call.account.map(|it| it.to_string());
         let asked = meridian_chaos::IncomingCall {
             region: self.names[call.region].as_str(),
             operation: call.request.operation().name(),
             key_names: &key_names,
-            account: ACCOUNT,
+            account: account.as_deref().unwrap_or(ACCOUNT),
+            service: Service::Kms,
         };
-        self.faults.call_effects(&asked, self.now_ms, &mut chance)
+        self.faults
+            .call_effects(&asked, &[], self.now_ms, &mut chance)
     }
 
     /// The node begins to work on a call.
     pub(crate) fn call_admitted(&mut self, id: u64) {
-        let Some(call) = self.calls.get(&id) else {
+        let Some(call) = self.calls.get_mut(&id) else {
             return;
         };
+        // Every field is named, so that a new one has to be handled here.
+        let CallEffects {
+            hang,
+            delay_ms: _,
+            refuse: _,
+            response_delay_ms: _,
+            reset: _,
+            lose_answer: _,
+            faults: _,
+        } = call.effects;
+        call.stage = call.effects.last_stage().min(Stage::Executing);
+        if hang {
+            self.record_outcome(id, None);
+            return drop(self.calls.remove(&id));
+        }
         if let Some(refusal) = refusal_by_fault(&call.effects) {
             return self.call_ends(id, Err(refusal));
         }
@@ -157,13 +177,28 @@ impl World {
 
     /// The node has an answer.
     pub(crate) fn call_served(&mut self, id: u64, answer: CallResult) {
-        if let Some(call) = self.calls.get(&id) {
+        let Some(call) = self.calls.get_mut(&id) else {
+            return;
+        };
+        (call.ended, call.stage) = (Some(answer), Stage::ResponseDelayed);
+        match i64::try_from(call.effects.response_delay_ms).unwrap_or(i64::MAX / 2) {
+            0 => self.response_leaves(id),
+            ms => self.after(ms, Event::ResponseLeaves(id)),
+        }
+    }
+
+    pub(crate) fn response_leaves(&mut self, id: u64) {
+        if let Some(call) = self.calls.get_mut(&id)
+            && let Some(answer) = call.ended.take()
+        {
+            call.stage = call.effects.last_stage();
             let answer = pass_on(&call.effects, answer);
             self.call_ends(id, answer);
         }
     }
 
     fn call_ends(&mut self, id: u64, ended: CallResult) {
+        self.record_outcome(id, Some(&ended));
         let ms = self.hop_ms();
         if ended.as_ref().is_err_and(|error| !error.is_definite()) {
             // Such an answer tells the client no more than silence does.

@@ -19,6 +19,8 @@ pub enum Event {
     CallArrives(u64),
     /// That node begins to work on it.
     CallAdmitted(u64),
+    /// The delay of a call's response is over.
+    ResponseLeaves(u64),
     /// An IAM request reaches the node that the client chose.
     IamArrives(Box<IamCall>),
     /// A node goes on with its work.

@@ -34,6 +34,7 @@ mod links;
 mod needs;
 mod nemesis;
 mod node;
+mod outcome;
 mod planned_call;
 mod planning;
 mod raft;

@@ -1,6 +1,8 @@
 //! Draws the timeline of faults from the seed, and begins and ends them.
 
-use meridian_chaos::{At, Effect, Fault, FaultKind, Part, Profile, When, words};
+use meridian_chaos::{
+    At, Effect, Fault, FaultKind, Part, Profile, When, key_names, with_alias_prefix, words,
+};
 use meridian_kms::{Change, ErrorCode, Operation, RegionName};
 use meridian_proto::v1::delay::Distribution;
 use meridian_proto::v1::stretch::Phase;
@@ -35,6 +37,10 @@ const PARTS: [Part; 7] = [
     Part::Grants,
 ];
 
+/// Kinds that some runs get on top of their timeline. Drawing them with the others would change the
+/// run of every random seed that a scenario has saved.
+const ADDED_KINDS: [&str; 2] = ["calls hang", "calls delay_response"];
+
 /// How often a kind of fault is drawn.
 fn weight(kind: &FaultKind) -> u64 {
     match kind.name {
@@ -44,6 +50,7 @@ fn weight(kind: &FaultKind) -> u64 {
         "node pause" | "region change_leader" => 6,
         // Drawn by itself: most promises to clients end there.
         "region put_back" => 0,
+        name if ADDED_KINDS.contains(&name) => 0,
         // Whatever strikes all nodes of a region ends most of what happens there.
         _ if kind.place == "region" && !kind.one_by_one && !kind.simulated => 1,
         _ => 4,
@@ -78,20 +85,37 @@ pub(crate) fn timeline(seed: u64, names: &[RegionName], length_ms: i64) -> Vec<(
     }
     if dice.one_in(10) {
         let begins_ms = dice.between(length_ms / 10, length_ms);
-        let by_ms = *dice.pick(&[200, 1_000, 5_000, 20_000, 100_000]);
+        let restore = effect(&mut dice, Effect::PutBack(Later::default()));
         let region = At::Region(dice.pick(names).to_string());
         let fault = Fault {
             ends_at_ms: Some(begins_ms + dice.between(300, 5_000)),
-            ..Fault::new("put back", region, Effect::PutBack(Later { by_ms }))
+            ..Fault::new("put back", region, restore)
         };
         timeline.push((begins_ms, fault));
+    }
+    if number > 0 && dice.one_in(6) {
+        let kinds = FaultKind::ALL.iter().enumerate();
+        for (kind, _) in kinds.filter(|(_, it)| ADDED_KINDS.contains(&it.name)) {
+            let begins_ms = dice.between(length_ms / 20, length_ms);
+            let fault = Fault {
+                id: format!("{:02}", timeline.len()),
+                ends_at_ms: Some(begins_ms + dice.between(1_000, 20_000)),
+                ..draw_kind(&mut dice, kind, names)
+            };
+            timeline.push((begins_ms, fault));
+        }
     }
     timeline
 }
 
 fn draw(dice: &mut Dice, names: &[RegionName]) -> Fault {
-    let kinds = FaultKind::ALL.iter().map(|kind| (kind, weight(kind)));
-    let kind = dice.weighted(&kinds.collect::<Vec<_>>());
+    let kinds = FaultKind::ALL.iter().map(weight).enumerate();
+    let number = dice.weighted(&kinds.collect::<Vec<_>>());
+    draw_kind(dice, number, names)
+}
+
+fn draw_kind(dice: &mut Dice, number: usize, names: &[RegionName]) -> Fault {
+    let kind = &FaultKind::ALL[number];
     let at = place(dice, kind.place, names);
     let when = match kind.one_by_one {
         true => some(dice),
@@ -100,7 +124,10 @@ fn draw(dice: &mut Dice, names: &[RegionName]) -> Fault {
             ..When::default()
         },
     };
-    let effect = effect(dice, kind.effect);
+    let effect = effect(
+        dice,
+        FaultKind::default_effect(number).expect("it is the number of a kind"),
+    );
     Fault {
         when,
         ..Fault::new("", at, effect)
@@ -170,11 +197,11 @@ fn place(dice: &mut Dice, name: &str, names: &[RegionName]) -> At {
     }
 }
 
-fn effect(dice: &mut Dice, name: &str) -> Effect {
+/// Draws the parameters of an effect.
+fn effect(dice: &mut Dice, effect: Effect) -> Effect {
     let later = |by_ms| Later { by_ms };
-    match name {
-        "cut" => Effect::Cut(()),
-        "delay" => Effect::Delay(Delay {
+    match effect {
+        Effect::Delay(_) => Effect::Delay(Delay {
             by_ms: *dice.pick(&[50, 200, 1_000, 4_000]),
             distribution: (*dice.pick(&[
                 Distribution::Constant,
@@ -186,61 +213,69 @@ fn effect(dice: &mut Dice, name: &str) -> Effect {
             .into(),
             ..Delay::default()
         }),
-        "lose" => Effect::Lose(()),
-        "repeat" => Effect::Repeat(()),
-        "pause" => Effect::Pause(()),
-        "bandwidth" => Effect::Bandwidth(Bandwidth {
+        Effect::Bandwidth(_) => Effect::Bandwidth(Bandwidth {
             bytes_per_s: *dice.pick(&[200, 1_000, 10_000]),
         }),
-        "crash" => Effect::Crash(()),
-        "replace" => Effect::Replace(()),
-        "slow_start" => Effect::SlowStart(later(1 + dice.below(8_000))),
-        "slow_disk" => Effect::SlowDisk(later(*dice.pick(&[50, 500, 3_000]))),
-        "fill_disk" => Effect::FillDisk(()),
-        "fail_flush" => Effect::FailFlush(()),
-        "skew_clock" => Effect::SkewClock(Skew {
+        Effect::SlowStart(_) => Effect::SlowStart(later(1 + dice.below(8_000))),
+        Effect::SlowDisk(_) => Effect::SlowDisk(later(*dice.pick(&[50, 500, 3_000]))),
+        Effect::SkewClock(_) => Effect::SkewClock(Skew {
             by_ms: *dice.pick(&[-60_000, -2_000, 2_000, 60_000, 8 * DAY_MS as i64]),
         }),
-        "stop_clock" => Effect::StopClock(()),
-        "stale" => Effect::Stale(Stale {
+        Effect::Stale(_) => Effect::Stale(Stale {
             by_ms: *dice.pick(&[200, 1_000, 5_000, 30_000]),
             part: match dice.one_in(2) {
                 true => Part::Whole.into(),
                 false => (*dice.pick(&PARTS)).into(),
             },
         }),
-        "refuse" => Effect::Refuse(Refuse {
+        Effect::Refuse(_) => Effect::Refuse(Refuse {
             code: dice.pick(&CODES).name().to_owned(),
             status_code: None,
         }),
-        "reset" => Effect::Reset(()),
-        "stretch" => {
+        Effect::Stretch(_) => {
             let phase = *dice.pick(&[Phase::Creating, Phase::Updating, Phase::Prepare]);
             Effect::Stretch(Stretch {
                 phase: phase.into(),
             })
         }
-        "slow_replicas" => Effect::SlowReplicas(Delay {
+        Effect::SlowReplicas(_) => Effect::SlowReplicas(Delay {
             by_ms: *dice.pick(&[200, 2_000, 20_000]),
             ..Delay::default()
         }),
-        "slow_rotations" => Effect::SlowRotations(Delay {
+        Effect::SlowRotations(_) => Effect::SlowRotations(Delay {
             by_ms: *dice.pick(&[200, 2_000, 20_000]),
             ..Delay::default()
         }),
-        "hold_material" => Effect::HoldMaterial(()),
-        "expire_material" => Effect::ExpireMaterial(()),
-        "expire_tokens" => Effect::ExpireTokens(ExpireTokens {
+        Effect::ExpireTokens(_) => Effect::ExpireTokens(ExpireTokens {
             older_than_ms: *dice.pick(&[None, Some(1_000), Some(60_000)]),
         }),
-        "change_leader" => Effect::ChangeLeader(()),
-        "advance_clock" => {
+        Effect::AdvanceClock(_) => {
             let lengths = [60_000, DAY_MS, 8 * DAY_MS, 8 * DAY_MS, 95 * DAY_MS];
             Effect::AdvanceClock(later(*dice.pick(&lengths)))
         }
-        "lose_proposals" => Effect::LoseProposals(()),
-        "forget_proposals" => Effect::ForgetProposals(()),
-        _ => panic!("the simulator does not draw {name}"),
+        Effect::DelayResponse(_) => Effect::DelayResponse(Delay {
+            by_ms: *dice.pick(&[50, 1_000, 20_000]),
+            ..Delay::default()
+        }),
+        Effect::PutBack(_) => {
+            Effect::PutBack(later(*dice.pick(&[200, 1_000, 5_000, 20_000, 100_000])))
+        }
+        Effect::Cut(())
+        | Effect::Lose(())
+        | Effect::Repeat(())
+        | Effect::Pause(())
+        | Effect::Crash(())
+        | Effect::Replace(())
+        | Effect::FillDisk(())
+        | Effect::FailFlush(())
+        | Effect::StopClock(())
+        | Effect::Reset(())
+        | Effect::Hang(())
+        | Effect::HoldMaterial(())
+        | Effect::ExpireMaterial(())
+        | Effect::ChangeLeader(())
+        | Effect::LoseProposals(())
+        | Effect::ForgetProposals(()) => effect,
     }
 }
 
@@ -311,7 +346,7 @@ impl World {
                 }
             }
             (Effect::ExpireMaterial(()), Some(region)) => {
-                if self.expire_material(region, index) {
+                if self.expire_material(region, index, &fault) {
                     self.coverage.struck_by(&fault);
                 }
             }
@@ -377,13 +412,24 @@ impl World {
 
     /// The newest material of one of the keys with imported material expires in
     /// a region; false when there is none.
-    fn expire_material(&mut self, region: usize, turn: usize) -> bool {
+    fn expire_material(&mut self, region: usize, turn: usize, fault: &Fault) -> bool {
+        let At::Keys(target) = &fault.at else {
+            return false;
+        };
+        let wanted = target.key_id.as_deref().map(with_alias_prefix);
         let agreed = self.groups[region].agreed();
         let keys = agreed.keys().values();
         let imported: Vec<_> = keys
             .filter(|key| key.shared.origin == meridian_kms::Origin::External)
+            .filter(|key| {
+                wanted
+                    .as_ref()
+                    .is_none_or(|it| key_names(agreed, &key.key).contains(it))
+            })
             .filter_map(|key| {
-                let mut newest = key.shared.materials.iter().rev();
+                let only = target.key_material_id.as_ref();
+                let newest = key.shared.materials.iter().rev();
+                let mut newest = newest.filter(|it| only.is_none_or(|id| *id == it.id.to_string()));
                 let held = newest.find(|it| key.sealed(&it.id).is_some())?;
                 Some((key.key, held.id))
             })

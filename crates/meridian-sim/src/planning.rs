@@ -94,6 +94,17 @@ impl World {
         }
     }
 
+    /// The states that a node can read from.
+    pub(crate) fn views(&self, region: usize, node: usize) -> impl Views {
+        AppliedView {
+            world: self,
+            region,
+            node,
+            goes_back: false,
+            only: None,
+        }
+    }
+
     pub(crate) fn plan(
         &mut self,
         (region, node): (usize, usize),

@@ -168,6 +168,7 @@ impl World {
         let Some(act) = self.stage.acts.remove(&call) else {
             return;
         };
+        self.record_outcome(call, None);
         self.log.note(self.now_ms, "unknown", &[call], || {
             format!("request {call}")
         });

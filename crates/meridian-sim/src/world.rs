@@ -171,6 +171,7 @@ impl World {
             Event::Answered(call) if self.stage.waits_for(call) => self.stage_hears(call),
             Event::ClientTimeout(call) => self.client_gives_up(call),
             Event::CallArrives(call) => self.call_arrives(call),
+            Event::ResponseLeaves(call) => self.response_leaves(call),
             Event::CallAdmitted(call) => self.call_admitted(call),
             Event::IamArrives(call) => self.iam_arrives(*call),
             Event::GoOn(work) => self.go_on(work),

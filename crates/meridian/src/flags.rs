@@ -48,7 +48,6 @@ mod tests {
 
     use super::*;
     use crate::cli::Cli;
-    use crate::commands::chaos::fault_step;
 
     const ODD: &str = "| |-|-1|0|.|.2|1e999|NaN|inf|1,5|18446744073709551615|18446744073709551616|\
         0-18446744073709551615|500000000000y|18446744073709551615s 1s|1ns|-9223372036854775808ms|\
@@ -92,7 +91,7 @@ mod tests {
                 "lose a --probability X",
                 "lose a --every X",
             ] {
-                let _ = fault_step(&fault.replace('X', text));
+                let _ = meridian_harness::FaultStep::parse(&fault.replace('X', text));
             }
         }
     }

@@ -9,9 +9,10 @@ use std::ffi::OsString;
 use clap::error::{ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _, Parser as _};
 use meridian_escape::terminal;
+use meridian_scenario::fault_syntax::command::{effects, help_group, kebab};
+use meridian_scenario::fault_syntax::synonyms;
 
 use crate::cli::Cli;
-use crate::commands::chaos::synonyms;
 use crate::console::{Console, bold, rendered};
 use crate::failure::advice;
 use crate::shell::shell_line;
@@ -38,47 +39,25 @@ const GROUPS: &[Group] = &[
     ("Other commands", &["env", "completions", "help"]),
 ];
 
-const CHAOS_GROUPS: &[Group] = &[
-    ("Commands", &["list", "heal", "profile", "add", "help"]),
-    (
-        "Network and request fault commands",
-        &[
-            "cut",
-            "delay",
-            "lose",
-            "repeat",
-            "pause",
-            "bandwidth",
-            "refuse",
-            "reset",
-            "stale",
-        ],
-    ),
-    (
-        "Node fault commands",
-        &[
-            "crash",
-            "replace",
-            "slow-start",
-            "slow-disk",
-            "fill-disk",
-            "fail-flush",
-            "skew-clock",
-            "stop-clock",
-        ],
-    ),
-    (
-        "Key fault commands",
-        &[
-            "slow-replicas",
-            "slow-rotations",
-            "stretch",
-            "hold-material",
-            "expire-material",
-            "expire-tokens",
-        ],
-    ),
-];
+/// Headings, each with the names of its commands.
+type Groups = Vec<(&'static str, Vec<String>)>;
+
+fn owned(groups: &[Group]) -> Groups {
+    let names = |names: &[&str]| names.iter().map(|it| (*it).to_owned()).collect();
+    groups.iter().map(|it| (it.0, names(it.1))).collect()
+}
+
+fn chaos_groups() -> Groups {
+    let mut groups = owned(&[("Commands", &["list", "heal", "profile", "add", "help"])]);
+    for effect in effects() {
+        let (heading, name) = (help_group(&effect), kebab(effect.name()));
+        match groups.iter_mut().find(|it| it.0 == heading) {
+            Some((_, names)) => names.push(name),
+            None => groups.push((heading, vec![name])),
+        }
+    }
+    groups
+}
 
 /// Parses the arguments, or prints the help or a usage error and exits.
 pub fn parse(arguments: Vec<OsString>) -> Cli {
@@ -145,7 +124,8 @@ fn with_dashes(arguments: &[OsString]) -> Option<Vec<OsString>> {
 
 fn command() -> Command {
     let command = decorated(Cli::command(), "meridian");
-    grouped(command, GROUPS).mut_subcommand("chaos", |chaos| grouped(chaos, CHAOS_GROUPS))
+    grouped(command, &owned(GROUPS))
+        .mut_subcommand("chaos", |chaos| grouped(chaos, &chaos_groups()))
 }
 
 /// Adds the examples, and wraps the long help.
@@ -194,15 +174,15 @@ fn wrapped(text: &str) -> String {
 }
 
 /// Lists the subcommands under headings, which clap cannot do.
-fn grouped(command: Command, groups: &[Group]) -> Command {
+fn grouped(command: Command, groups: &Groups) -> Command {
     let styles = command.get_styles();
     let (header, literal) = (*styles.get_header(), *styles.get_literal());
-    let names = groups.iter().flat_map(|(_, names)| *names);
-    let width = names.map(|it| it.len()).max().unwrap_or_default();
+    let names = groups.iter().flat_map(|(_, names)| names);
+    let width = names.map(String::len).max().unwrap_or_default();
     let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for (heading, names) in groups {
         template += &format!("\n{header}{heading}:{header:#}\n");
-        for name in *names {
+        for name in names {
             let found = command.find_subcommand(name);
             let about = found.and_then(Command::get_about);
             let mut about = about.map_or("Print the help of a command".into(), ToString::to_string);
@@ -224,10 +204,14 @@ mod tests {
     fn every_command_is_in_one_group() {
         let top = Cli::command();
         let chaos = top.find_subcommand("chaos").unwrap();
-        for (command, groups) in [(&top, GROUPS), (chaos, CHAOS_GROUPS)] {
+        for (command, groups) in [(&top, owned(GROUPS)), (chaos, chaos_groups())] {
             let defined = command.get_subcommands().map(Command::get_name);
             let mut defined: Vec<&str> = defined.chain(["help"]).collect();
-            let mut listed: Vec<&str> = groups.iter().flat_map(|it| it.1).copied().collect();
+            let mut listed: Vec<&str> = groups
+                .iter()
+                .flat_map(|it| &it.1)
+                .map(String::as_str)
+                .collect();
             defined.sort_unstable();
             listed.sort_unstable();
             assert_eq!(listed, defined);

@@ -51,10 +51,14 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     ("meridian-tls", &[]),
-    ("meridian-serving", &["meridian-chaos", "meridian-kms"]),
+    (
+        "meridian-serving",
+        &["meridian-chaos", "meridian-crypto", "meridian-kms"],
+    ),
     (
         "meridian-api",
         &[
+            "meridian-chaos",
             "meridian-iam",
             "meridian-kms",
             "meridian-proto",

@@ -1,19 +1,20 @@
 //! Analyzes a history in one pass, without keeping its events.
 
+use meridian_chaos::explain::{ClusterFacts, Evidence, RequestEnd, explain};
 use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::HistoryEvent;
-use meridian_kms::RegionName;
+use meridian_kms::{Reason, RegionName};
 
 use crate::application::at_risk::Holdings;
 use crate::application::cause::Causes;
 use crate::application::faults::FaultLog;
 use crate::application::habits::Usage;
-use crate::application::key_timelines::KeyTimelines;
+use crate::application::other_requests::OtherRequests;
 use crate::application::requests::{End, Requests};
 use crate::application::{Application, Clients, calls, habits, impact, outages};
 
-/// Makes an [`Application`] of a stream of events. It keeps about 70 bytes for each request.
+/// Makes an [`Application`] of a stream of events. It keeps about 80 bytes for each request.
 #[derive(Default)]
 pub struct ApplicationBuilder {
     /// Whether the calls that Meridian itself makes count too.
@@ -22,16 +23,20 @@ pub struct ApplicationBuilder {
     epoch: usize,
     requests: Requests,
     usage: Usage,
-    keys: KeyTimelines,
+    others: OtherRequests,
+    /// The regions so far.
+    regions: Vec<RegionName>,
     holdings: Holdings,
     faults: FaultLog,
 }
 
 impl ApplicationBuilder {
-    /// For a history that begins with these regions. Events refer to regions by index, so the names
-    /// that count are those given to [`ApplicationBuilder::finish`].
-    pub fn new(_regions: &[RegionName]) -> ApplicationBuilder {
-        ApplicationBuilder::default()
+    /// For a history that begins with these regions.
+    pub fn new(regions: &[RegionName]) -> ApplicationBuilder {
+        ApplicationBuilder {
+            regions: regions.to_vec(),
+            ..ApplicationBuilder::default()
+        }
     }
 
     /// Takes the next event.
@@ -45,15 +50,69 @@ impl ApplicationBuilder {
                     self.usage.see(call);
                 }
             }
-            HistoryEvent::Ok(_) | HistoryEvent::Fail { .. } | HistoryEvent::Unknown { .. } => {
+            HistoryEvent::Outcome { call, outcome, .. } => {
+                self.requests
+                    .set_outcome(*call, &self.faults.resolve(outcome));
+            }
+            HistoryEvent::OtherRequest { outcome, .. } => {
+                self.others.see(event, self.faults.resolve(outcome));
+            }
+            HistoryEvent::Ok(_) => self.requests.end(event),
+            HistoryEvent::Fail { call, code, .. } => {
+                self.explain_unrecorded(*call, Some(code));
                 self.requests.end(event);
             }
-            HistoryEvent::Saw { at_ms, region, key } => {
-                self.keys.see(self.epoch, *at_ms, *region, key);
+            HistoryEvent::Unknown { call, .. } => {
+                self.explain_unrecorded(*call, None);
+                self.requests.end(event);
+            }
+            HistoryEvent::RegionAdded { name, .. } if !self.regions.contains(name) => {
+                self.regions.push(name.clone());
             }
             HistoryEvent::Reset { .. } => self.epoch += 1,
             _ => {}
         }
+    }
+
+    /// A failure has no outcome in an old history, and if a reset or a kill ended the call. The error
+    /// code and the active faults then give a possible cause.
+    fn explain_unrecorded(&mut self, call: u64, code: Option<&str>) {
+        let Some(target) = self.requests.without_outcome(call) else {
+            return;
+        };
+        let region = self
+            .regions
+            .get(target.region)
+            .map_or("The region", RegionName::as_str);
+        let unavailable = |message: String| RequestEnd::Unavailable { message };
+        let end = match code {
+            None => unavailable("The request timed out, or its outcome is unknown.".into()),
+            Some("NoLeader" | "Unreachable") => unavailable(format!("{region} had no leader.")),
+            Some(code) => RequestEnd::Rejected {
+                code,
+                reason: Reason::from_code(code, None),
+            },
+        };
+        let mut cluster = ClusterFacts::default();
+        cluster.faults[0].0 = self.faults.current.clone();
+        let outcome = explain(&Evidence {
+            region,
+            node: None,
+            operation: target.operation.name(),
+            key: None,
+            end,
+            applied: None,
+            cluster: &cluster,
+        });
+        self.requests
+            .set_outcome(call, &self.faults.resolve(&outcome));
+    }
+
+    fn close(&mut self) {
+        for call in self.requests.running() {
+            self.explain_unrecorded(call, None);
+        }
+        self.requests.close();
     }
 
     /// `regions` are those at the end of the history.
@@ -61,10 +120,17 @@ impl ApplicationBuilder {
     /// # Panics
     /// If an event was about a region that is not among them.
     pub fn finish(mut self, regions: &[RegionName]) -> Application {
-        self.requests.close();
+        self.close();
         let requests = &self.requests;
-        let causes = Causes::new(regions, requests, &self.keys, &self.faults);
-        let operations = outages::summaries(requests, regions, &causes.faults);
+        let causes = Causes { regions, requests };
+        let faults: Vec<_> = (0..regions.len())
+            .map(|it| self.faults.in_region(it))
+            .collect();
+        let operations = outages::summaries(requests, regions, &faults);
+        let mut summaries = causes.summaries();
+        for summary in self.others.all.iter().filter_map(|it| it.summary(regions)) {
+            summaries.add(summary);
+        }
         let refused = requests.iter().filter(|it| it.first.end != End::Answered);
         let (at_risk, keys_left) = self.holdings.finish(regions);
         Application {
@@ -72,7 +138,8 @@ impl ApplicationBuilder {
             answered: operations.iter().map(|it| it.answered).sum(),
             operations,
             calls: calls::calls(regions, requests),
-            faults: impact::impacts(&self.faults.all, requests),
+            faults: impact::impacts(&self.faults.all, requests, &self.others),
+            causes: summaries.finish(),
             refusals: refused.filter_map(|it| causes.refusal(it)).collect(),
             at_risk,
             habits: habits::habits(regions, requests, &self.usage),
@@ -89,7 +156,7 @@ impl ApplicationBuilder {
 impl Application {
     /// Reads it out of a history.
     pub fn of(history: &History) -> Application {
-        let builder = ApplicationBuilder::default().after(history);
+        let builder = ApplicationBuilder::new(&history.regions).after(history);
         builder.finish(&history.regions)
     }
 }
@@ -101,10 +168,14 @@ impl Clients {
     pub(crate) fn of(history: &History) -> Clients {
         let builder = ApplicationBuilder {
             counts_bystander: true,
-            ..ApplicationBuilder::default()
+            ..ApplicationBuilder::new(&history.regions)
         };
-        let all = builder.after(history);
-        let causes = Causes::new(&history.regions, &all.requests, &all.keys, &all.faults);
+        let mut all = builder.after(history);
+        all.close();
+        let causes = Causes {
+            regions: &history.regions,
+            requests: &all.requests,
+        };
         let newest = all
             .requests
             .iter()

@@ -1,8 +1,14 @@
 //! The faults of a run, indexed by region and time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use meridian_chaos::explain::RequestOutcome;
+use meridian_chaos::{Fault, Faults};
 use meridian_judge::history::{FaultSite, HistoryEvent};
+use meridian_proto::proto_json::from_json;
+
+use crate::application::requests::Outcome;
 
 /// All faults, in the order in which they began.
 #[derive(Default)]
@@ -10,19 +16,18 @@ pub(super) struct FaultLog {
     pub(super) all: Vec<LoggedFault>,
     /// Indexes of the faults whose end has not been seen, by ID.
     active: BTreeMap<String, usize>,
-    last_reset_ms: Option<i64>,
+    /// The index of the last fault with each ID. Its effect can outlast it.
+    latest: BTreeMap<String, usize>,
+    /// The active faults that can be parsed.
+    pub(super) current: Faults,
 }
 
 pub(super) struct LoggedFault {
     pub(super) id: String,
     pub(super) kind: String,
     pub(super) site: FaultSite,
-    /// The only operation that it applies to, if it names one.
-    pub(super) operation: Option<String>,
-    /// The time of the last reset before it.
-    pub(super) last_reset_ms: Option<i64>,
-    /// The error code of a `refuse` fault.
-    refusal_code: Option<String>,
+    /// Nothing for a process that was down.
+    pub(super) fault: Option<Fault>,
     pub(super) began_ms: i64,
     pub(super) ended_ms: Option<i64>,
     /// How often it had an effect. Only the event of its end says so.
@@ -35,8 +40,6 @@ pub(super) struct RegionFaults<'a> {
     /// For each, the last one before it that ends later. These links only lead through faults that
     /// are active at the same time, so a search does not slow down as a run gets longer.
     outlasted_by: Vec<Option<usize>>,
-    /// The error codes that these faults inject.
-    pub(super) refusal_codes: BTreeSet<&'a str>,
 }
 
 impl FaultLog {
@@ -52,26 +55,31 @@ impl FaultLog {
                 if let Some(replaced) = self.active.insert(id.clone(), self.all.len()) {
                     self.all[replaced].ended_ms = Some(*at_ms);
                 }
+                self.latest.insert(id.clone(), self.all.len());
+                let fault = from_json("Fault", &fault.to_string()).ok();
+                let fault = fault.and_then(|it| Fault::from_proto(it, id.clone(), 0).ok());
+                if let Some(fault) = &fault {
+                    self.current.add(fault.clone());
+                }
                 self.all.push(LoggedFault {
                     id: id.clone(),
                     kind: kind.clone(),
                     site: *site,
-                    operation: fault["calls"]["operation"].as_str().map(str::to_owned),
-                    last_reset_ms: self.last_reset_ms,
-                    refusal_code: fault["refuse"]["code"].as_str().map(str::to_owned),
+                    fault,
                     began_ms: *at_ms,
                     ended_ms: None,
                     effects: None,
                 });
             }
             HistoryEvent::FaultEnded { at_ms, id, struck } => {
+                self.current.remove(id);
                 if let Some(index) = self.active.remove(id) {
                     self.all[index].ended_ms = Some(*at_ms);
                     self.all[index].effects = Some(*struck);
                 }
             }
             HistoryEvent::Reset { at_ms } => {
-                self.last_reset_ms = Some(*at_ms);
+                self.current.clear();
                 for index in std::mem::take(&mut self.active).into_values() {
                     self.all[index].ended_ms = Some(*at_ms);
                 }
@@ -80,18 +88,25 @@ impl FaultLog {
         }
     }
 
+    /// Replaces the IDs of faults with their indexes.
+    pub(super) fn resolve(&self, outcome: &RequestOutcome) -> Outcome {
+        let faults = outcome.faults.iter().filter_map(|it| self.latest.get(it));
+        Outcome {
+            faults: faults.copied().collect(),
+            explanation: outcome.explanation.clone().map(Arc::new),
+        }
+    }
+
     pub(super) fn in_region(&self, region: usize) -> RegionFaults<'_> {
         let mut found = RegionFaults {
             faults: Vec::new(),
             outlasted_by: Vec::new(),
-            refusal_codes: BTreeSet::new(),
         };
         for fault in self.all.iter().filter(|it| it.touches(region)) {
             let ends_later = |it: &usize| found.faults[*it].end_ms() > fault.end_ms();
             let longer = found.search(found.faults.len()).find(ends_later);
             found.faults.push(fault);
             found.outlasted_by.push(longer);
-            found.refusal_codes.extend(fault.refusal_code.as_deref());
         }
         found
     }
@@ -112,13 +127,6 @@ impl LoggedFault {
 }
 
 impl RegionFaults<'_> {
-    /// The kind of the last fault to begin, of those that are active at some time in this span.
-    pub(super) fn kind_during(&self, from_ms: i64, to_ms: i64) -> Option<&str> {
-        let begun = self.faults.partition_point(|it| it.began_ms <= to_ms);
-        let mut faults = self.search(begun).map(|it| self.faults[it]);
-        Some(&faults.find(|it| it.end_ms() >= from_ms)?.kind)
-    }
-
     /// When the last of the faults ends that began before this time.
     pub(super) fn healed_ms(&self, before_ms: i64) -> Option<i64> {
         let begun = self.faults.partition_point(|it| it.began_ms < before_ms);

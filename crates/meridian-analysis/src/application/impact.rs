@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use meridian_chaos::{At, Fault};
 use serde::Serialize;
 
 use crate::application::faults::LoggedFault;
-use crate::application::requests::{End, Requests, Target};
-
-/// A node records the beginning of a fault from a task of its own, so the call that triggered the
-/// fault can have ended this much earlier in the history.
-pub(super) const RECORDING_LAG_MS: i64 = 250;
+use crate::application::other_requests::OtherRequests;
+use crate::application::requests::{Outcome, Requests, Target};
 
 /// One fault, and what it did to the application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -28,6 +26,10 @@ pub struct FaultImpact {
     /// that had an effect, the application's calls to the regions that it touches while it lasted.
     /// A retry is a call of its own.
     pub affected_calls: u64,
+    /// The application's requests that it acted on, as their nodes recorded it.
+    pub affected_requests: u64,
+    /// The same, counting each retry.
+    pub affected_attempts: u64,
 }
 
 /// When calls began and when they ended, each in ascending order.
@@ -47,22 +49,13 @@ impl CallTimes {
 }
 
 /// One for each fault, in the same order.
-pub(super) fn impacts(faults: &[LoggedFault], requests: &Requests) -> Vec<FaultImpact> {
+pub(super) fn impacts(
+    faults: &[LoggedFault],
+    requests: &Requests,
+    others: &OtherRequests,
+) -> Vec<FaultImpact> {
     if faults.is_empty() {
         return Vec::new();
-    }
-    let mut calls: BTreeMap<(Target, bool), CallTimes> = BTreeMap::new();
-    for request in requests.iter() {
-        for attempt in request.attempts() {
-            let is_answered = attempt.end == End::Answered;
-            let times = calls.entry((request.target, is_answered)).or_default();
-            times.began_ms.push(attempt.began_ms);
-            times.ended_ms.push(attempt.ended_ms);
-        }
-    }
-    for times in calls.values_mut() {
-        times.began_ms.sort_unstable();
-        times.ended_ms.sort_unstable();
     }
     let impact = |fault: &LoggedFault| FaultImpact {
         id: fault.id.clone(),
@@ -70,47 +63,60 @@ pub(super) fn impacts(faults: &[LoggedFault], requests: &Requests) -> Vec<FaultI
         began_ms: fault.began_ms,
         ended_ms: fault.ended_ms,
         effects: fault.effects.unwrap_or_default(),
-        affected_calls: affected_calls(fault, &calls),
+        ..FaultImpact::default()
     };
-    faults.iter().map(impact).collect()
+    let mut impacts: Vec<FaultImpact> = faults.iter().map(impact).collect();
+    let mut calls: BTreeMap<Target, CallTimes> = BTreeMap::new();
+    for request in requests.iter() {
+        count(
+            &mut impacts,
+            request.attempts().filter_map(|it| requests.outcome(it)),
+        );
+        let times = calls.entry(request.target).or_default();
+        times
+            .began_ms
+            .extend(request.attempts().map(|it| it.began_ms));
+        times
+            .ended_ms
+            .extend(request.attempts().map(|it| it.ended_ms));
+    }
+    for request in &others.all {
+        count(&mut impacts, request.outcomes.iter());
+    }
+    for times in calls.values_mut() {
+        times.began_ms.sort_unstable();
+        times.ended_ms.sort_unstable();
+    }
+    for (impact, fault) in impacts.iter_mut().zip(faults) {
+        impact.affected_calls = exposed_calls(fault, &calls).max(impact.affected_attempts);
+    }
+    impacts
 }
 
-fn affected_calls(fault: &LoggedFault, calls: &BTreeMap<(Target, bool), CallTimes>) -> u64 {
-    let candidates_since = |from_ms: i64| -> u64 {
-        let from_ms = from_ms.max(
-            fault
-                .last_reset_ms
-                .map_or(i64::MIN, |it| it.saturating_add(1)),
-        );
-        let classes = calls.iter();
-        classes
-            .filter(|((target, is_answered), _)| can_affect(fault, *target, *is_answered))
-            .map(|(_, times)| times.during(from_ms, fault.end_ms()))
-            .sum()
-    };
-    let with_lag = || candidates_since(fault.began_ms.saturating_sub(RECORDING_LAG_MS));
-    match fault.effects {
-        Some(0) => 0,
-        // Its effects are calls, but those of other callers are among them.
-        Some(effects) if is_on_calls(fault) || is_on_reads(fault) => with_lag().min(effects),
-        _ => candidates_since(fault.began_ms).max(with_lag().min(1)),
+/// Counts the attempts of one request.
+fn count<'a>(impacts: &mut [FaultImpact], attempts: impl Iterator<Item = &'a Outcome>) {
+    let mut faults: Vec<usize> = attempts.flat_map(|it| &it.faults).copied().collect();
+    faults.sort_unstable();
+    for same in faults.chunk_by(usize::eq) {
+        impacts[same[0]].affected_requests += 1;
+        impacts[same[0]].affected_attempts += same.len() as u64;
     }
 }
 
-fn can_affect(fault: &LoggedFault, target: Target, is_answered: bool) -> bool {
-    let fails_calls = is_on_calls(fault) && fault.kind != "calls delay";
-    let is_spared =
-        (fails_calls && is_answered) || (is_on_reads(fault) && target.operation.is_write());
-    let operation = fault.operation.as_deref();
-    fault.touches(target.region)
-        && operation.is_none_or(|it| it == target.operation.name())
-        && !is_spared
-}
-
-fn is_on_calls(fault: &LoggedFault) -> bool {
-    fault.kind.starts_with("calls ")
-}
-
-fn is_on_reads(fault: &LoggedFault) -> bool {
-    fault.kind.ends_with(" stale")
+/// The calls that `affected_calls` includes whether the fault changed their result or not.
+fn exposed_calls(logged: &LoggedFault, calls: &BTreeMap<Target, CallTimes>) -> u64 {
+    let fault = logged.fault.as_ref();
+    if logged.effects == Some(0)
+        || fault.is_some_and(|it| matches!(it.at, At::Calls(_)) || it.acts_once())
+    {
+        return 0;
+    }
+    let on_reads = fault.is_some_and(Fault::is_on_reads);
+    let exposed = calls
+        .iter()
+        .filter(|(it, _)| logged.touches(it.region) && !(on_reads && it.operation.is_write()));
+    let during: u64 = exposed
+        .map(|(_, times)| times.during(logged.began_ms, logged.end_ms()))
+        .sum();
+    during.min(logged.effects.filter(|_| on_reads).unwrap_or(u64::MAX))
 }

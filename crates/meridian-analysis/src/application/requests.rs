@@ -1,9 +1,11 @@
 //! The requests of an application: calls, with those that only repeat them. A run can have millions,
-//! so a request takes 40 bytes, and what many have in common is stored once.
+//! so a request takes 48 bytes, and what many have in common is stored once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
+use std::sync::Arc;
 
+use meridian_chaos::explain::Explanation;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::{HistoryEvent, Invoked};
 use meridian_kms::{Caller, KeyRef, Operation};
@@ -26,6 +28,29 @@ pub(super) struct Requests {
     targets: Interner<Target>,
     subjects: Interner<Subject>,
     codes: Interner<String>,
+    outcomes: Interner<Outcome>,
+}
+
+/// What a history says about the cause of one call's result.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Outcome {
+    /// The faults that acted on it, by their indexes in the run.
+    pub(super) faults: Vec<usize>,
+    pub(super) explanation: Option<Arc<Explanation>>,
+}
+
+impl Outcome {
+    /// The explanations with distinct texts, in order.
+    pub(super) fn explanations<'a>(
+        all: impl IntoIterator<Item = &'a Outcome>,
+    ) -> Vec<Arc<Explanation>> {
+        let mut seen = BTreeSet::new();
+        let explanations = all.into_iter().filter_map(|it| it.explanation.as_ref());
+        explanations
+            .filter(|it| seen.insert(&it.text))
+            .cloned()
+            .collect()
+    }
 }
 
 struct StoredRequest {
@@ -43,11 +68,13 @@ pub(super) struct Target {
 }
 
 /// What a request is about. After a reset, the same key ID is another key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Subject {
     /// How many resets came before it.
     pub(super) epoch: usize,
     pub(super) key: Option<KeyRef>,
+    /// The alias that it gives to the key.
+    pub(super) new_alias: Option<String>,
 }
 
 /// One request of the application.
@@ -66,6 +93,7 @@ pub(super) struct Attempt {
     pub(super) began_ms: i64,
     pub(super) ended_ms: i64,
     pub(super) end: End,
+    outcome: Option<Id>,
 }
 
 /// How a call ended.
@@ -101,6 +129,7 @@ impl Requests {
             began_ms: call.at_ms,
             ended_ms: call.at_ms,
             end: End::Unknown,
+            outcome: None,
         };
         let new = self.stored.len();
         let index = match call.invocation.as_deref() {
@@ -123,22 +152,50 @@ impl Requests {
             first: attempt,
             body: call.manner.as_ref().map(|it| hash(&it.request)),
             target: self.targets.id(&Target { region, operation }),
-            subject: self.subjects.id(&Subject { epoch, key }),
+            subject: self.subjects.id(&Subject {
+                epoch,
+                key,
+                new_alias: call.alias.clone(),
+            }),
         });
         !self.lookups.contains(&index)
     }
 
-    /// Takes an event that ends a call.
-    pub(super) fn end(&mut self, event: &HistoryEvent) {
-        let Some((index, retry)) = event.call().and_then(|call| self.running.remove(&call)) else {
-            return;
-        };
-        let attempt = match retry {
+    pub(super) fn set_outcome(&mut self, call: u64, outcome: &Outcome) {
+        let outcome = self.outcomes.id(outcome);
+        if let Some(place) = self.running.get(&call) {
+            self.attempt_mut(*place).outcome = Some(outcome);
+        }
+    }
+
+    pub(super) fn outcome(&self, attempt: &Attempt) -> Option<&Outcome> {
+        attempt.outcome.map(|it| self.outcomes.get(it))
+    }
+
+    /// The target of a running call that has no outcome.
+    pub(super) fn without_outcome(&mut self, call: u64) -> Option<Target> {
+        let place = *self.running.get(&call)?;
+        let target = *self.targets.get(self.stored[place.0].target);
+        self.attempt_mut(place).outcome.is_none().then_some(target)
+    }
+
+    pub(super) fn running(&self) -> Vec<u64> {
+        self.running.keys().copied().collect()
+    }
+
+    fn attempt_mut(&mut self, (index, retry): (usize, Option<usize>)) -> &mut Attempt {
+        match retry {
             None => &mut self.stored[index].first,
             Some(retry) => &mut self.retries.entry(index).or_default()[retry],
+        }
+    }
+
+    /// Takes an event that ends a call.
+    pub(super) fn end(&mut self, event: &HistoryEvent) {
+        let Some(place) = event.call().and_then(|call| self.running.remove(&call)) else {
+            return;
         };
-        attempt.ended_ms = event.at_ms().unwrap_or(attempt.began_ms);
-        attempt.end = match event {
+        let end = match event {
             HistoryEvent::Ok(_) => End::Answered,
             HistoryEvent::Fail { code, by_fault, .. } => End::Refused {
                 code: self.codes.id(code),
@@ -146,6 +203,9 @@ impl Requests {
             },
             _ => End::Unknown,
         };
+        let attempt = self.attempt_mut(place);
+        attempt.ended_ms = event.at_ms().unwrap_or(attempt.began_ms);
+        attempt.end = end;
     }
 
     /// Frees what is only needed to recognize retries.

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meridian_chaos::{Effect, Fault, place_of, words};
+use meridian_chaos::{Fault, brief_words, place_of, words};
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, RegionName};
 use meridian_proto::proto_json::from_json;
@@ -209,15 +209,7 @@ fn fault_words(fault: Option<v1::Fault>, kind: &str) -> FaultWords {
         .as_ref()
         .map_or_else(|| "everywhere".into(), place_of);
     let effect = words(&fault);
-    if let Some(Effect::Delay(it) | Effect::SlowReplicas(it) | Effect::SlowRotations(it)) =
-        &mut fault.effect
-    {
-        *it = v1::Delay {
-            by_ms: it.by_ms,
-            ..v1::Delay::default()
-        };
-    }
-    let brief = Some(words(&fault)).filter(|it| *it != effect);
+    let brief = Some(brief_words(&fault)).filter(|it| *it != effect);
     FaultWords {
         place,
         effect,

@@ -5,7 +5,6 @@ mod actions;
 mod annotator;
 mod changes;
 mod differences;
-mod fault_cause;
 mod status;
 
 use std::collections::BTreeMap;

@@ -4,13 +4,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use meridian_chaos::Fault;
+use meridian_chaos::{Fault, ReplicationDelay, ReplicationMessage as Message};
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
 use meridian_kms::{KeyState, MaterialState, RegionName};
 use meridian_proto::v1::stretch::Phase;
 use serde::Serialize;
 
-use super::fault_cause::{Message, fault_cause};
 use super::{KeyByRegion, holds, list, pending_material, primary, short};
 
 /// How a key is doing.
@@ -112,10 +111,23 @@ impl Findings<'_> {
         self.sentences.push((level, sentence));
     }
 
+    /// What blocks a message, or else what delays it.
+    fn delay(
+        &self,
+        (from, to): (&RegionName, &RegionName),
+        message: Message,
+    ) -> Option<ReplicationDelay> {
+        let mut names = self.primary.aliases.clone();
+        names.push(self.primary.key.id.to_string());
+        let (faults, route) = (self.faults.iter(), (from.as_str(), to.as_str()));
+        let delays = faults.filter_map(|it| it.replication_delay(&names, route, message));
+        delays.min_by_key(|it| !it.blocks)
+    }
+
     /// Ends `start` with the reason why a message has not arrived.
     fn not_heard(&mut self, start: String, route: (&RegionName, &RegionName), message: Message) {
         self.undelivered.push([route.0.clone(), route.1.clone()]);
-        match fault_cause(self.faults, self.primary, route, message) {
+        match self.delay(route, message) {
             Some(cause) => {
                 let level = if cause.blocks {
                     Level::Problem
@@ -177,7 +189,7 @@ impl Findings<'_> {
             // A snapshot does not say which replicas have confirmed, only which have heard.
             let has_heard = |it: &&RegionName| key.get(*it).is_some_and(|it| it.rotation.is_some());
             for region in members.keys().filter(has_heard) {
-                let cause = fault_cause(self.faults, primary, (region, home), Message::Report);
+                let cause = self.delay((region, home), Message::Report);
                 if let Some(cause) = cause.filter(|it| it.blocks && region != home) {
                     let start = format!("The primary {home} needs a confirmation from {region}");
                     self.say(Level::Waiting, format!("{start}, and {}.", cause.text));

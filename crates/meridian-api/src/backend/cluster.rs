@@ -21,6 +21,11 @@ pub trait Cluster: Send + Sync + 'static {
         Some(kms)
     }
 
+    /// Whether a fault may apply to GetCallerIdentity in a region. If not, no region is asked.
+    fn has_identity_fault(&self, _region: &str) -> bool {
+        false
+    }
+
     /// Looks up an access key that this cluster's IAM or STS issued, as a region knows it. `None`
     /// while that region is down or catching up.
     fn holder(

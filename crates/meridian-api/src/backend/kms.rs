@@ -7,6 +7,7 @@ use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, Request, Response};
 use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
 
+use crate::backend::outcome_slot::OutcomeSlot;
 use crate::error::call_error::CallError;
 
 /// What a region adds to the audit record of a request.
@@ -21,7 +22,7 @@ pub struct AuditContext {
 /// The states of a watched key. The stream ends after an error, or when the key is deleted.
 pub type KeySetStates = BoxStream<'static, Result<KeySetState, CallError>>;
 
-/// One region, ready to be called.
+/// One region, ready to be called. It explains each request in an [`OutcomeSlot`].
 pub trait Kms: Send + Sync + 'static {
     /// Executes a request whose constraints are already checked.
     ///
@@ -29,7 +30,12 @@ pub trait Kms: Send + Sync + 'static {
     ///
     /// # Errors
     /// AWS's error, or one of the cluster, such as a missing leader.
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>>;
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>>;
 
     /// The region's time in milliseconds since the Unix epoch; none if the region is elsewhere.
     fn now_ms(&self) -> Option<i64> {
@@ -54,6 +60,7 @@ pub trait Kms: Send + Sync + 'static {
         &self,
         _caller: Caller,
         _request: QueryRequest,
+        _outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         async { Err(IamError::unavailable("IAM is not served here")) }.boxed()
     }
@@ -66,5 +73,6 @@ pub trait Kms: Send + Sync + 'static {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>>;
 }

@@ -5,4 +5,5 @@ pub(crate) mod health;
 pub(crate) mod kms;
 pub(crate) mod last_known_iam;
 pub(crate) mod machine_clock;
+pub(crate) mod outcome_slot;
 pub(crate) mod regions;

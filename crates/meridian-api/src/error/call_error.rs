@@ -26,7 +26,7 @@ const ERROR_TYPE: &str = "x-amzn-errortype";
 const ERROR_DOMAIN: &str = "kms.amazonaws.com";
 
 /// The HTTP status: 400, except for faults, which clients retry.
-pub(crate) fn http_status(error: &CallError) -> StatusCode {
+pub fn http_status(error: &CallError) -> StatusCode {
     match error {
         CallError::Kms(error) => match error.code {
             ErrorCode::DependencyTimeoutException

@@ -1,6 +1,5 @@
 //! Reports each request to the metrics, the request log and the audit log.
 
-mod default_reason;
 pub(crate) mod observation;
 pub(crate) mod observer;
 pub(crate) mod request_record;

@@ -11,6 +11,7 @@ use meridian_kms::{Caller, Reason, RegionName, Request, Response};
 
 use crate::audit::pending_record::{AuditLog, PendingRecord};
 use crate::backend::kms::Kms;
+use crate::backend::outcome_slot::OutcomeSlot;
 use crate::error::message_size::http_message;
 use crate::error::protocol_error::ProtocolError;
 use crate::observe::observer::{Observer, RefusedCall};
@@ -44,6 +45,8 @@ pub(crate) struct Observation<'a> {
     pub(crate) region: Option<RegionName>,
     pub(crate) operation: &'static str,
     pub(crate) outcome: &'static str,
+    /// Where the region explains the request.
+    pub(crate) slot: OutcomeSlot,
     key_id: Option<Box<str>>,
     query: Option<Box<QueryLabels>>,
     audit_record: Option<Box<PendingRecord>>,
@@ -94,6 +97,7 @@ impl<'a> Observation<'a> {
             region: None,
             operation: UNKNOWN,
             outcome: CANCELLED,
+            slot: OutcomeSlot::default(),
             key_id: None,
             query: None,
             audit_record: None,
@@ -163,6 +167,9 @@ impl<'a> Observation<'a> {
         let message = message.map(http_message);
         let message = message.as_deref();
         self.outcome = code;
+        if code == ProtocolError::UnrecognizedClient.code() {
+            self.explain_unknown_access_key(code);
+        }
         if !self.is_lookup() {
             self.observer.refused(&RefusedCall {
                 region: self.region.as_ref().map_or("", RegionName::as_str),
@@ -171,6 +178,7 @@ impl<'a> Observation<'a> {
                 code,
                 message: message.unwrap_or_default(),
                 reason,
+                slot: &self.slot,
             });
         }
         if let Some(record) = &mut self.audit_record {
@@ -181,6 +189,15 @@ impl<'a> Observation<'a> {
         }
         if let Some(record) = &mut self.log_record {
             record.set_error(message, reason);
+        }
+    }
+
+    pub(crate) fn explain_unknown_access_key(&self, code: &str) {
+        let signed_for = self.log_record.as_ref().and_then(|it| it.region.as_deref());
+        if let Some(region) = self.region.as_ref().map(RegionName::as_str).or(signed_for) {
+            let operation = self.query.as_ref().map_or(self.operation, |it| &it.action);
+            self.observer
+                .unknown_access_key(region, operation, code, &self.slot);
         }
     }
 
@@ -255,6 +272,7 @@ impl<'a> Observation<'a> {
             region: self.region.as_ref().map_or("", RegionName::as_str).into(),
             operation: self.operation,
             outcome: "ok",
+            slot: self.slot.clone(),
             is_lookup: self.is_lookup(),
             log_record: self.log_record.take(),
         };
@@ -283,6 +301,7 @@ impl<'a> Observation<'a> {
         };
         if let Some(mut record) = self.log_record.take() {
             record.lookup = self.is_lookup();
+            record.set_explanation(&self.slot);
             record.end(region, operation, outcome, self.started);
             self.observer.log(*record);
         }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use meridian_kms::Reason;
 
+use crate::backend::outcome_slot::OutcomeSlot;
 use crate::observe::request_record::RequestRecord;
 
 /// Receives the requests of a port.
@@ -37,6 +38,16 @@ pub trait Observer: Send + Sync {
     /// A request that is no lookup has failed. Called before [`Observer::finished`].
     fn refused(&self, _call: &RefusedCall<'_>) {}
 
+    /// A region does not know the access key of a request, which a fault may explain.
+    fn unknown_access_key(
+        &self,
+        _region: &str,
+        _operation: &str,
+        _code: &str,
+        _slot: &OutcomeSlot,
+    ) {
+    }
+
     /// Whether the request log wants a request that has just arrived.
     fn samples(&self, _started: Instant) -> bool {
         false
@@ -60,6 +71,7 @@ pub struct RefusedCall<'a> {
     pub code: &'static str,
     pub message: &'a str,
     pub reason: Option<&'a Reason>,
+    pub slot: &'a OutcomeSlot,
 }
 
 impl dyn Observer + '_ {

@@ -6,14 +6,16 @@ use std::time::Instant;
 
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, USER_AGENT};
+use meridian_chaos::explain::Explanation;
 use meridian_kms::{Caller, Reason, ReasonKind, Request, Response};
 use meridian_proto::MemberValue;
-use meridian_proto::v1::{FailureReason, LoggedRequest};
+use meridian_proto::v1::{self, FailureReason, LoggedRequest};
 
+use crate::auth::authenticator::UNKNOWN_REGION;
 use crate::auth::sigv4::Credential;
 use crate::backend::kms::Kms;
 use crate::backend::machine_clock::machine_now_ms;
-use crate::observe::default_reason::default_reason;
+use crate::backend::outcome_slot::OutcomeSlot;
 use crate::request::lookup::CLIENT;
 
 // Limits that keep a record small whatever a client sends.
@@ -47,7 +49,9 @@ pub struct RequestRecord {
     /// The error text that the client got.
     pub message: Option<String>,
     pub latency_ms: f64,
+    /// Present if it failed. An explanation replaces its content.
     pub reason: Option<Reason>,
+    pub explanation: Option<Box<Explanation>>,
     /// A hash of the ciphertext that the request decrypts.
     pub input_hash: Option<u64>,
     /// A hash of the ciphertext in the response.
@@ -100,6 +104,10 @@ impl RequestRecord {
         self.reason = reason.map(|it| Reason::new(it.kind, shortened(&it.text, TEXT_BYTES_MAX)));
     }
 
+    pub(crate) fn set_explanation(&mut self, slot: &OutcomeSlot) {
+        self.explanation = slot.get().and_then(|it| it.explanation).map(Box::new);
+    }
+
     /// Completes the record. `region` is empty if the request did not reach one.
     pub(crate) fn end(&mut self, region: &str, operation: &str, result: &str, started: Instant) {
         if !region.is_empty() {
@@ -110,17 +118,21 @@ impl RequestRecord {
         self.time_ms = machine_now_ms();
         self.latency_ms = (started.elapsed().as_secs_f64() * 1e6).round() / 1e3;
         if self.has_failed() && self.reason.is_none() {
-            let (region, message) = (self.region.as_deref(), self.message.as_deref());
-            self.reason = Some(default_reason(result, region, message));
+            let region = self.region.as_deref().unwrap_or("the region");
+            self.reason = Some(match self.message.as_deref() {
+                Some(UNKNOWN_REGION) => Reason::new(
+                    ReasonKind::InvalidRequest,
+                    format!(
+                        "The request is signed for {region}, which this endpoint does not serve."
+                    ),
+                ),
+                message => Reason::from_code(result, message),
+            });
         }
     }
 
     pub fn has_failed(&self) -> bool {
         self.result != "ok"
-    }
-
-    pub fn reason_kind(&self) -> Option<ReasonKind> {
-        self.reason.as_ref().map(|it| it.kind)
     }
 }
 
@@ -143,15 +155,30 @@ impl From<RequestRecord> for LoggedRequest {
             result: record.result,
             message: record.message,
             latency_ms: record.latency_ms,
-            reason: record.reason.map(|it| FailureReason {
-                kind: serde_json::json!(it.kind)
-                    .as_str()
-                    .expect("a unit variant")
-                    .to_owned(),
+            reason: record.reason.map(|reason| {
+                let (kind, text) = match &record.explanation {
+                    Some(it) => (it.kind, it.full_text()),
+                    None => (reason.kind, reason.text),
+                };
+                FailureReason {
+                    kind: variant_name(kind),
+                    text,
+                }
+            }),
+            explanation: record.explanation.map(|it| v1::Explanation {
+                cause: variant_name(it.cause),
+                certainty: variant_name(it.certainty),
                 text: it.text,
+                advice: it.advice,
+                faults: it.faults,
             }),
         }
     }
+}
+
+fn variant_name(variant: impl serde::Serialize) -> String {
+    let name = serde_json::json!(variant);
+    name.as_str().expect("a unit variant").to_owned()
 }
 
 fn hash(ciphertext: &[u8]) -> u64 {

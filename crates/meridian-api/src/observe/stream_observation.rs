@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use crate::backend::outcome_slot::OutcomeSlot;
 use crate::error::call_error::CallError;
 use crate::observe::observer::Observer;
 use crate::observe::request_record::RequestRecord;
@@ -15,6 +16,7 @@ pub(crate) struct StreamObservation {
     pub(super) region: String,
     pub(super) operation: &'static str,
     pub(super) outcome: &'static str,
+    pub(super) slot: OutcomeSlot,
     pub(super) is_lookup: bool,
     /// Set if the request log has sampled the request.
     pub(super) log_record: Option<Box<RequestRecord>>,
@@ -34,6 +36,7 @@ impl StreamObservation {
     pub(super) fn log(&self) {
         if let Some(mut record) = self.log_record.clone() {
             record.lookup = self.is_lookup;
+            record.set_explanation(&self.slot);
             record.end(&self.region, self.operation, self.outcome, self.started);
             self.observer.log(*record);
         }

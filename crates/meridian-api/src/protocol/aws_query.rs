@@ -9,12 +9,12 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use meridian_escape::xml as escape;
 use meridian_kms::Partition;
-use meridian_kms::iam::{IamError, QueryRequest};
+use meridian_kms::iam::{GET_CALLER_IDENTITY, IamError, QueryRequest};
 use meridian_kms::identity::{is_unknown_aws_policy, is_unknown_linked_service};
 
 use crate::auth::authenticator::{Authenticator, Purpose};
 use crate::auth::presigned;
-use crate::error::call_error::CallError;
+use crate::error::call_error::{CallError, ResetConnection};
 use crate::error::message_size::http_message;
 use crate::error::protocol_error::ProtocolError;
 use crate::observe::observation::Observation;
@@ -115,7 +115,11 @@ pub(super) fn service_failure(error: &CallError, request_id: RequestId) -> Respo
 fn error_response(error: &IamError, service: Service, request_id: RequestId) -> Response {
     let status = StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST);
     let text = error_xml(error, service.namespace(), &request_id);
-    respond(status, text, request_id)
+    let mut response = respond(status, text, request_id);
+    if error.code == CallError::Reset.code() {
+        response.extensions_mut().insert(ResetConnection);
+    }
+    response
 }
 
 fn respond(status: StatusCode, text: String, request_id: RequestId) -> Response {
@@ -137,6 +141,9 @@ async fn call(
     let identified = authenticator
         .identify(Purpose::Service, (head, body), &observation.request_id)
         .await;
+    if let Err(error @ ProtocolError::UnrecognizedClient) = &identified {
+        observation.explain_unknown_access_key(&iam_error(error).code);
+    }
     let (caller, region, user_id) = identified.map_err(|error| iam_error(&error))?;
     let (service, regions, region) = (
         Service::of(request),
@@ -152,7 +159,11 @@ async fn call(
     };
     let now_ms = kms.as_ref().and_then(|kms| kms.now_ms());
     observation.set_query(logged_region, &caller, now_ms, request);
-    if service == Service::Sts && request.action() == "GetCallerIdentity" {
+    if service == Service::Sts && request.action() == GET_CALLER_IDENTITY {
+        if let Some(kms) = kms.filter(|_| regions.cluster.has_identity_fault(region)) {
+            kms.query(caller.clone(), request.clone(), observation.slot.clone())
+                .await?;
+        }
         let account = caller.account.to_string();
         let members = [
             ("Arn", caller.principal),
@@ -170,7 +181,9 @@ async fn call(
         return Err(IamError::new(403, "AccessDenied", message));
     }
     let kms = kms.ok_or_else(|| IamError::unavailable("no region is served"))?;
-    let answer = kms.query(caller, request.clone()).await?;
+    let answer = kms
+        .query(caller, request.clone(), observation.slot.clone())
+        .await?;
     warn_of_unknown(request);
     Ok(answer)
 }

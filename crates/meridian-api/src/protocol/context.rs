@@ -36,7 +36,7 @@ impl ApiContext {
         observation.mark_lookup(&mut caller);
         observation.set_request(kms, &caller, public);
         let response = match self.validator.check(region, caller.account, public) {
-            Ok(()) => kms.call(caller, request),
+            Ok(()) => kms.call(caller, request, observation.slot.clone()),
             Err(error) => ready(Err(error.into())).boxed(),
         };
         async move {

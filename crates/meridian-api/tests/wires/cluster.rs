@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use futures::stream::StreamExt;
 use meridian_api::{
     Administration, AdministrativeCall, ApiConfig, Auditor, Authentication, CallError, Cluster,
-    Kms, Observer, Port, Scope, Throttle,
+    Kms, Observer, OutcomeSlot, Port, Scope, Throttle,
 };
 use meridian_kms::{Caller, RegionName, Request, Response};
 use meridian_proto::v1;
@@ -26,7 +26,12 @@ pub struct FakeKms {
 }
 
 impl Kms for FakeKms {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        _: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
         self.calls
             .lock()
             .unwrap()
@@ -39,6 +44,7 @@ impl Kms for FakeKms {
         &self,
         caller: Caller,
         request: v1::WatchKeySetRequest,
+        _: OutcomeSlot,
     ) -> BoxFuture<'_, Result<meridian_api::KeySetStates, CallError>> {
         self.calls.lock().unwrap().push((caller, "WatchKeySet"));
         let state = |version| v1::KeySetState {

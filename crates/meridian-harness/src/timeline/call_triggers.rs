@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use meridian_judge::call::BYSTANDER;
-use meridian_kms::{KeyRef, Operation};
+use meridian_kms::KeyRef;
 use meridian_node::ArrivingCall;
-use meridian_scenario::{NthCall, Scenario, Trigger};
+use meridian_scenario::{CallCounter, Scenario, Trigger};
 use tokio::sync::{mpsc, oneshot};
 
 /// The call that triggered a step.
@@ -41,8 +41,7 @@ struct State {
 
 struct Counter {
     step: usize,
-    wanted: NthCall,
-    matching_calls: usize,
+    calls: CallCounter,
     triggered_by: Option<TriggeringCall>,
     /// Calls on the key of the triggering call, from that call on.
     calls_on_key: u64,
@@ -55,8 +54,7 @@ impl CallTriggers {
         let counters = steps.filter_map(|(step, it)| match &it.trigger {
             Trigger::Before(wanted) => Some(Counter {
                 step,
-                wanted: wanted.clone(),
-                matching_calls: 0,
+                calls: CallCounter::new(wanted.clone()),
                 triggered_by: None,
                 calls_on_key: 0,
             }),
@@ -108,24 +106,23 @@ impl CallTriggers {
     /// Returns the steps that this call triggers.
     fn count(&self, arriving: &ArrivingCall, call: TriggeringCall) -> Vec<usize> {
         let invocation = arriving.invocation.as_deref();
-        let operation = Operation::from_name(&arriving.operation);
-        let Some(operation) = operation.filter(|_| invocation != Some(BYSTANDER)) else {
+        if invocation == Some(BYSTANDER) {
             return Vec::new();
-        };
-        let state = &mut *self.state();
-        let waits = |it: &Counter| {
-            it.triggered_by.is_none() && it.wanted.counts(&arriving.region, operation)
-        };
+        }
+        let (
+            state,
+            ArrivingCall {
+                region, operation, ..
+            },
+        ) = (&mut *self.state(), arriving);
+        let waits = |it: &Counter| it.calls.waits_for(region, operation);
         let is_counted = state.counters.iter().any(waits)
             && invocation.is_none_or(|id| state.invocations.insert(id.to_owned()));
         let mut steps = Vec::new();
         for counter in &mut state.counters {
-            if is_counted && waits(counter) {
-                counter.matching_calls += 1;
-                if counter.matching_calls == counter.wanted.number {
-                    counter.triggered_by = Some(call);
-                    steps.push(counter.step);
-                }
+            if is_counted && counter.calls.count(region, operation) {
+                counter.triggered_by = Some(call);
+                steps.push(counter.step);
             }
             let same_key = |it: TriggeringCall| it.cluster == call.cluster && it.key == call.key;
             counter.calls_on_key += u64::from(counter.triggered_by.is_some_and(same_key));
@@ -140,6 +137,8 @@ impl CallTriggers {
 
 #[cfg(test)]
 mod tests {
+    use meridian_kms::Operation;
+
     use super::*;
 
     #[test]

@@ -15,7 +15,7 @@ use crate::arn::{AliasName, AliasRef, KeyId, KeyRef};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::{Alias, GrantOperation, Key};
 use crate::principal_arn::{self, Place};
-use crate::reason::ReasonKind;
+use crate::reason::{ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::request::{Authority, Context, Operation, Permission, Request};
 
@@ -59,7 +59,8 @@ impl Region {
                  in a region that has the key or a replica of it.",
                 self.name()
             );
-            return Err(error.because(ReasonKind::NotFound, why));
+            let detail = ReasonDetail::KeyNotFound(KeyRef { account: own, id });
+            return Err(error.because(ReasonKind::NotFound, why).with_detail(detail));
         };
         let subject = match key.key.account == own {
             true => Subject::Resource,

@@ -26,5 +26,8 @@ mod xml;
 
 pub use error::IamError;
 pub use holder::{Holder, IssuedKey, find_holder, seeded_caller};
+pub use operations::IAM_OPERATIONS;
 pub use plan::{QueryContext, QueryPlan};
-pub use query_request::{IAM_VERSION, QueryRequest, STS_VERSION, lower_first};
+pub use query_request::{
+    GET_CALLER_IDENTITY, IAM_VERSION, QueryRequest, STS_OPERATIONS, STS_VERSION, lower_first,
+};

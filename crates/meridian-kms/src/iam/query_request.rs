@@ -19,6 +19,17 @@ impl FromIterator<(String, String)> for QueryRequest {
     }
 }
 
+/// The only operation that needs no region.
+pub const GET_CALLER_IDENTITY: &str = "GetCallerIdentity";
+
+/// The STS operations that are served.
+pub const STS_OPERATIONS: &[&str] = &[
+    "AssumeRole",
+    "GetAccessKeyInfo",
+    GET_CALLER_IDENTITY,
+    "GetSessionToken",
+];
+
 impl QueryRequest {
     /// The operation.
     pub fn action(&self) -> &str {
@@ -30,10 +41,7 @@ impl QueryRequest {
         match self.get("Version") {
             Some(IAM_VERSION) => false,
             Some(STS_VERSION) => true,
-            _ => matches!(
-                self.action(),
-                "AssumeRole" | "GetAccessKeyInfo" | "GetCallerIdentity" | "GetSessionToken"
-            ),
+            _ => STS_OPERATIONS.contains(&self.action()),
         }
     }
 

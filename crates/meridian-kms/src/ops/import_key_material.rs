@@ -17,7 +17,7 @@ use crate::key::Key;
 use crate::key_set::{Held, PublicKey};
 use crate::ops::get_parameters_for_import::TOKEN_LIFE_MS;
 use crate::planted::{Bug, is_planted};
-use crate::reason::ReasonKind;
+use crate::reason::{ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::request::{Context, Naming, Operation, Planned, required};
 use crate::time::{DAY_MS, Timestamp};
@@ -207,7 +207,8 @@ fn effect(region: &Region, key: &Key, change: &Change) -> Result<ImportType, Kms
                 Err(KmsError::invalid_state(format!(
                     "New key material (id: {id}) cannot be imported into KMS key {arn}, because \
                      another key material (id: {pending}) is pending rotation."
-                )))
+                ))
+                .with_detail(ReasonDetail::RotationPending(key.key)))
             }
             None => Ok(ImportType::New),
         },
@@ -218,7 +219,24 @@ fn effect(region: &Region, key: &Key, change: &Change) -> Result<ImportType, Kms
             // fidelity: assumed, another private key is refused as other symmetric material is.
             Some(current) => KmsError::unexpected_material(current.id),
             None => KmsError::bare(ErrorCode::IncorrectKeyMaterialException),
-        }),
+        }
+        .because(ReasonKind::KeyMaterial, unknown_material(key, change))
+        .with_detail(ReasonDetail::UnknownMaterial(key.key, id))),
+    }
+}
+
+fn unknown_material(key: &Key, change: &Change) -> &'static str {
+    if key.shared.spec != KeySpec::SymmetricDefault {
+        "This is not the key's material. Only a symmetric encryption key can get new material."
+    } else if key.acts_as_replica() {
+        "The replica key does not know this key material. Import new material into the primary \
+         key first, with ImportType NEW_KEY_MATERIAL."
+    } else if change.import_type.is_none() {
+        "The key does not have this key material, and the request has no ImportType, which \
+         defaults to EXISTING_KEY_MATERIAL. To add material, set ImportType to NEW_KEY_MATERIAL."
+    } else {
+        "The key does not have this key material. To add material, set ImportType to \
+         NEW_KEY_MATERIAL."
     }
 }
 
@@ -235,7 +253,8 @@ fn check_replica(
         return Err(KmsError::validation(
             "Input parameter ImportType NEW_KEY_MATERIAL cannot be used on replica Multi-Region \
              keys",
-        ));
+        )
+        .with_detail(ReasonDetail::NotPrimary(key.key)));
     }
     if described {
         return Err(KmsError::validation(
@@ -313,7 +332,8 @@ fn expires(
 
 fn check_future(valid_to: Timestamp, now: Timestamp) -> Result<(), KmsError> {
     if valid_to <= now {
-        return Err(KmsError::validation("ValidTo must be in the future"));
+        return Err(KmsError::validation("ValidTo must be in the future")
+            .with_detail(ReasonDetail::Expired));
     }
     Ok(())
 }
@@ -336,8 +356,12 @@ fn open_token(
         .effects
         .tokens_expire_after_ms
         .is_some_and(|ms| age_ms >= i64::try_from(ms).unwrap_or(i64::MAX));
-    if is_too_old || token.expires_at_ms <= cx.now.0 {
-        return Err(KmsError::bare(ErrorCode::ExpiredImportTokenException));
+    let expired = || KmsError::bare(ErrorCode::ExpiredImportTokenException);
+    if token.expires_at_ms <= cx.now.0 {
+        return Err(expired().with_detail(ReasonDetail::Expired));
+    }
+    if is_too_old {
+        return Err(expired().with_detail(ReasonDetail::TokenExpiredEarly));
     }
     Ok(token)
 }

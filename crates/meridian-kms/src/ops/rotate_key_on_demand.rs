@@ -14,7 +14,7 @@ use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
 use crate::key_set::{MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, RotationType};
 use crate::planted::{Bug, is_planted};
-use crate::reason::ReasonKind;
+use crate::reason::{Reason, ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::region::automatic_rotation::{associate, generate};
 use crate::request::{Context, Operation, Planned};
@@ -91,7 +91,7 @@ fn check(region: &Region, key: &Key, now: Timestamp) -> Result<(), KmsError> {
     let soon = soon.is_some_and(|automatic| automatic.next.0 - now.0 <= AUTOMATIC_SOON_MS);
     match &key.shared.rotation {
         Some(rotation) if rotation.kind == RotationType::OnDemand => return Ok(()),
-        Some(_) => return Err(conflict(&arn)),
+        Some(_) => return Err(conflict(&arn).with_detail(ReasonDetail::RotationPending(key.key))),
         None if soon => return Err(conflict(&arn)),
         None => {}
     }
@@ -103,7 +103,7 @@ fn check(region: &Region, key: &Key, now: Timestamp) -> Result<(), KmsError> {
                     "Cannot perform key material rotation: Key material has not been imported \
                      for replicas of the Multi-Region key.",
                 );
-                return Err(error.because(ReasonKind::KeyMaterial, awaited(key, &pending.id)));
+                return Err(error.with_reason(awaited(key, &pending.id)));
             }
             None => {
                 return Err(KmsError::invalid_state(format!(
@@ -126,17 +126,23 @@ fn check(region: &Region, key: &Key, now: Timestamp) -> Result<(), KmsError> {
 }
 
 /// Says which regions the rotation to this material is waiting for.
-fn awaited(key: &Key, material: &MaterialId) -> String {
-    let lacking = key.shared.lacking(material, key.reports());
-    let regions: Vec<&str> = lacking.map(|it| it.as_str()).collect();
-    match regions.is_empty() {
+fn awaited(key: &Key, material: &MaterialId) -> Reason {
+    let lacking: Vec<_> = key
+        .shared
+        .lacking(material, key.reports())
+        .cloned()
+        .collect();
+    let regions: Vec<&str> = lacking.iter().map(|it| it.as_str()).collect();
+    let text = match regions.is_empty() {
         true => format!("The primary region lacks key material {material}. Import it again."),
         false => format!(
             "The primary region has no confirmation that key material {material} was imported \
              into {}.",
             regions.join(", ")
         ),
-    }
+    };
+    let detail = ReasonDetail::ImportsUnconfirmed(key.key, *material, lacking);
+    Reason::new(ReasonKind::KeyMaterial, text).with_detail(detail)
 }
 
 // fidelity: assumed, AWS documents the code and not the text.

@@ -13,6 +13,7 @@ use crate::arn::{KeyRef, RegionName};
 use crate::error::KmsError;
 use crate::key::Key;
 use crate::planning::state_table;
+use crate::reason::ReasonDetail;
 use crate::region::Region;
 use crate::replication::hand_over;
 use crate::request::{
@@ -81,9 +82,10 @@ fn check(region: &Region, key: &Key, to: &RegionName) -> Result<(), KmsError> {
     if key.shared.rotation.is_some() {
         // fidelity: assumed, AWS's text during a rotation is not recorded.
         let arn = key.key.arn(region.name());
-        return Err(KmsError::invalid_state(format!(
-            "A key rotation is in progress for {arn}."
-        )));
+        return Err(
+            KmsError::invalid_state(format!("A key rotation is in progress for {arn}."))
+                .with_detail(ReasonDetail::RotationPending(key.key)),
+        );
     }
     Ok(())
 }

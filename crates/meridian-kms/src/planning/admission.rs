@@ -13,6 +13,7 @@ use crate::key::Key;
 use crate::key_set::{KeyState, Origin};
 use crate::planning::state_reason::state_reason;
 use crate::planning::{state_table, suitability};
+use crate::reason::ReasonDetail;
 use crate::region::Region;
 use crate::request::{Context, Naming, Operation, required};
 
@@ -211,7 +212,8 @@ fn check_role(operation: Operation, key: &Key, arn: KeyArn<'_>) -> Result<(), Km
             let operation = operation.name();
             Err(KmsError::unsupported(format!(
                 "{arn} is a multi-region replica key which is not valid for {operation}."
-            )))
+            ))
+            .with_detail(ReasonDetail::NotPrimary(key.key)))
         }
         Operation::ReplicateKey | Operation::UpdatePrimaryRegion if !key.shared.multi_region => {
             let why = format!("{arn} is not a multi-region key.");
@@ -219,10 +221,12 @@ fn check_role(operation: Operation, key: &Key, arn: KeyArn<'_>) -> Result<(), Km
         }
         Operation::ReplicateKey if is_replica => Err(KmsError::unsupported(format!(
             "{arn} is not a multi-region primary key."
-        ))),
+        ))
+        .with_detail(ReasonDetail::NotPrimary(key.key))),
         Operation::UpdatePrimaryRegion if is_replica => Err(KmsError::invalid_state(format!(
             "{arn} is not a multi-Region primary key."
-        ))),
+        ))
+        .with_detail(ReasonDetail::NotPrimary(key.key))),
         _ => Ok(()),
     }
 }

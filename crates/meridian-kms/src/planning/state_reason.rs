@@ -3,16 +3,15 @@
 use crate::arn::RegionName;
 use crate::key::Key;
 use crate::key_set::KeyState;
-use crate::reason::{Reason, ReasonKind};
+use crate::reason::{Reason, ReasonDetail, ReasonKind};
 
 /// What keeps the key in this state, and what ends it.
 pub(crate) fn state_reason(key: &Key, state: KeyState, region: &RegionName) -> Reason {
     let text = match state {
-        KeyState::PendingImport => return missing_material(key, region),
-        KeyState::Creating => format!(
-            "The replica key in {region} is still being created. Wait until DescribeKey there \
-             returns Enabled."
-        ),
+        KeyState::PendingImport => {
+            return missing_material(key, region).with_detail(ReasonDetail::PendingImport(key.key));
+        }
+        KeyState::Creating => format!("The replica key in {region} is still being created."),
         KeyState::Disabled => {
             format!("The key is disabled in {region}. EnableKey there enables it.")
         }
@@ -29,7 +28,17 @@ pub(crate) fn state_reason(key: &Key, state: KeyState, region: &RegionName) -> R
         }
         KeyState::Enabled => "This operation does not apply to an enabled key.".to_owned(),
     };
-    Reason::new(ReasonKind::KeyState, text)
+    let reason = Reason::new(ReasonKind::KeyState, text);
+    let detail = match state {
+        KeyState::Creating => ReasonDetail::Creating,
+        KeyState::Updating => ReasonDetail::Updating,
+        KeyState::Disabled => ReasonDetail::Disabled,
+        KeyState::PendingDeletion | KeyState::PendingReplicaDeletion => {
+            ReasonDetail::PendingDeletion
+        }
+        KeyState::PendingImport | KeyState::Unavailable | KeyState::Enabled => return reason,
+    };
+    reason.with_detail(detail(key.key))
 }
 
 fn missing_material(key: &Key, region: &RegionName) -> Reason {

@@ -7,6 +7,7 @@ use meridian_iam::legacy_arn;
 use crate::arn::{AccountId, AliasName, AliasRef, KeyId, KeyRef, KmsArn, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
+use crate::reason::{ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::request::Caller;
 
@@ -131,7 +132,13 @@ fn is_partition_of(named: &str, region: &RegionName) -> bool {
 
 /// The alias is not in this region.
 pub(crate) fn no_such_alias(alias: &AliasRef, region: &RegionName) -> KmsError {
+    let why = format!(
+        "The caller's account has no such alias in {region}. Aliases are not replicated: create \
+         one in each region."
+    );
     KmsError::not_found(format!("Alias {} is not found.", alias.arn(region)))
+        .because(ReasonKind::NotFound, why)
+        .with_detail(ReasonDetail::AliasNotFound(alias.name.to_string()))
 }
 
 #[cfg(test)]

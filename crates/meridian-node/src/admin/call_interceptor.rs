@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use meridian_api::CallError;
+use meridian_chaos::Fault;
 use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
 use tonic::Status;
@@ -56,6 +57,20 @@ impl CallInterceptor {
     /// As [`ChaosService::remove`].
     pub async fn remove_fault(&self, id: &str) -> Result<(), Status> {
         self.chaos.remove(id).await.map(drop)
+    }
+
+    /// Writes to the history that a fault begins which comes with single calls.
+    pub fn scoped_fault_began(&self, fault: &Fault) {
+        if let Some(recorder) = self.chaos.generation.get().recorder {
+            recorder.fault_began(fault);
+        }
+    }
+
+    /// The same for its end, after it came with so many calls.
+    pub fn scoped_fault_ended(&self, fault: &Fault, calls: u64) {
+        if let Some(recorder) = self.chaos.generation.get().recorder {
+            recorder.fault_ended(&fault.id, calls);
+        }
     }
 
     /// The current state of a region, if one of its nodes runs.

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use meridian_api::machine_now_ms;
-use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile, with_alias_prefix};
+use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile, Service, with_alias_prefix};
 use meridian_kms::{RegionName, Timestamp, shortened};
 use meridian_proto::v1::chaos_server::Chaos;
 use meridian_proto::{Encoded, v1};
@@ -87,6 +87,10 @@ impl ChaosService {
         self.check_allowed()?;
         self.regions.ready().await;
         let changed = self.faults.change(change);
+        if let Some(recorder) = self.generation.get().recorder {
+            // Now, so that the history has a fault before the request that triggered it.
+            recorder.write_faults(&self.faults);
+        }
         self.sync().send().await;
         Ok(changed)
     }
@@ -117,6 +121,11 @@ impl ChaosService {
             );
             return Err(Status::invalid_argument(why));
         }
+        let home = self.directory.home();
+        if fault.service() == Service::Iam && fault.region() != Some(home.as_str()) {
+            let why = format!("the fault can never apply: {home} serves all IAM requests");
+            return Err(Status::invalid_argument(why));
+        }
         for (name, region) in &new_regions {
             self.check_allowed()?;
             let failed =
@@ -135,7 +144,9 @@ impl ChaosService {
             let key_id = with_alias_prefix(keys.key_id.as_deref().unwrap_or_default());
             let material = keys.key_material_id.as_deref();
             let leaders = self.leaders();
-            leaders.expire(&keys.region, &key_id, material).await?;
+            leaders
+                .expire(&keys.region, &key_id, material, fault.to_proto(0))
+                .await?;
             self.faults.happened(&fault);
             return Ok(id);
         }

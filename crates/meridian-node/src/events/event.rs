@@ -74,6 +74,8 @@ pub enum LiveEvent {
         message: String,
         #[serde(skip_serializing_if = "Option::is_none")]
         reason: Option<meridian_kms::Reason>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        explanation: Option<Box<meridian_chaos::explain::Explanation>>,
     },
 }
 

@@ -16,6 +16,8 @@ use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
 
+use crate::faults::lasting_effects::LastingEffects;
+
 /// The faults that a node obeys.
 #[derive(Clone)]
 pub struct ActiveFaults {
@@ -23,6 +25,7 @@ pub struct ActiveFaults {
     /// Orders the sets of different processes. Accessed only under the lock of `faults`.
     version: Arc<AtomicI64>,
     tally: Arc<Mutex<EffectCounts>>,
+    pub lasting: Arc<LastingEffects>,
 }
 
 /// What is counted while faults are active.
@@ -88,6 +91,7 @@ impl Default for ActiveFaults {
             faults: watch::Sender::new(Faults::default()),
             version: Arc::default(),
             tally: Arc::default(),
+            lasting: Arc::default(),
         }
     }
 }
@@ -173,11 +177,11 @@ impl ActiveFaults {
         self.faults.borrow().is_empty()
     }
 
-    /// What the front door does with a call.
-    pub fn call_effects(&self, call: &IncomingCall<'_>) -> CallEffects {
-        self.ask(CallEffects::default(), |faults, now, odds| {
-            faults.call_effects(call, now, odds)
-        })
+    /// What the active faults, and those for this one call, do to it.
+    pub fn call_effects(&self, call: &IncomingCall<'_>, scoped: &[Arc<Fault>]) -> CallEffects {
+        let faults = self.faults.borrow();
+        let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
+        faults.call_effects(call, scoped, machine_now_ms(), &mut LiveOdds(tally))
     }
 
     /// How old the view is that answers a read at a node now.
@@ -194,7 +198,7 @@ impl ActiveFaults {
         })
     }
 
-    /// Counts the effect of a fault that is over at once.
+    /// Counts an effect of a fault that does not act on single messages, requests or reads.
     pub fn happened(&self, fault: &Fault) {
         let mut tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
         tally.count(fault);
@@ -252,6 +256,7 @@ impl ActiveFaults {
 
     /// Starts the counts of [`fired`](Self::fired) and of single faults at zero again.
     pub fn reset_counts(&self) {
+        self.lasting.clear();
         let struck = self.struck();
         let mut tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
         *tally = EffectCounts {

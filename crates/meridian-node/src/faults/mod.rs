@@ -2,6 +2,7 @@
 
 pub mod active_faults;
 pub mod injection;
+pub mod lasting_effects;
 pub mod messages;
 pub mod node_disk;
 pub mod quiescence;

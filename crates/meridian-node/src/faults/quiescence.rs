@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use meridian_chaos::{At, Effect, Fault, Faults};
+use meridian_chaos::{Fault, Faults};
 use meridian_kms::RegionName;
 use meridian_raft::Quiescence;
 
@@ -33,20 +33,16 @@ impl RegionQuiescence {
     }
 }
 
-/// Only faults that are known to leave Raft alone are excluded, so a new kind is safe by default.
 fn affects_raft(fault: &Fault, region: &RegionName) -> bool {
-    let is_above_raft = matches!(fault.at, At::Calls(_) | At::Keys(_))
-        || matches!(
-            fault.effect,
-            Effect::Stale(_) | Effect::SlowReplicas(_) | Effect::SlowRotations(_)
-        );
-    fault.region() == Some(region.as_str()) && !is_above_raft
+    fault.region() == Some(region.as_str()) && fault.affects_raft()
 }
 
 #[cfg(test)]
 mod tests {
     use meridian_chaos::Profile;
     use meridian_proto::v1::Link;
+
+    use meridian_chaos::{At, Effect};
 
     use super::*;
 

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use meridian_api::{Observer, RefusedCall, RequestRecord};
-use meridian_kms::ReasonKind;
+use meridian_api::{Observer, OutcomeSlot, RefusedCall, RequestRecord};
+use meridian_chaos::explain::Cause;
+use meridian_kms::Reason;
 
 use crate::events::event::LiveEvent;
 use crate::events::recent_events::RecentEvents;
@@ -68,9 +69,17 @@ impl Observer for RequestObserver {
                 key_id: call.key_id.map(str::to_owned),
                 code: call.code,
                 message: call.message.to_owned(),
-                reason: call.reason.cloned(),
+                reason: call.reason.map(|it| Reason::new(it.kind, &it.text)),
+                explanation: call.slot.get().and_then(|it| it.explanation).map(Box::new),
             })
         });
+    }
+
+    fn unknown_access_key(&self, region: &str, operation: &str, code: &str, slot: &OutcomeSlot) {
+        let region = region.parse().ok().and_then(|it| self.regions.local(&it));
+        if let Some(kms) = region.and_then(|it| it.pick()) {
+            kms.explain_unknown_access_key(operation, code, slot.clone());
+        }
     }
 
     fn samples(&self, started: Instant) -> bool {
@@ -82,11 +91,11 @@ impl Observer for RequestObserver {
     }
 
     fn log(&self, mut record: RequestRecord) {
-        if let (Some(region), Some(reason)) = (&record.region, &mut record.reason)
-            && reason.kind == ReasonKind::Unavailable
+        if let (Some(region), Some(explanation)) = (&record.region, &mut record.explanation)
+            && explanation.cause == Cause::RegionUnavailable
             && let Some(nodes) = self.full_volumes(region)
         {
-            reason.text += &format!(" The data volume of {nodes} is full.");
+            explanation.text += &format!(" The data volume of {nodes} is full.");
         }
         self.requests.add(record);
     }

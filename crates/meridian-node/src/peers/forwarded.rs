@@ -1,7 +1,7 @@
 //! What crosses when a call is passed on to another node, and the answer.
 
 use bytes::Bytes;
-use meridian_api::CallError;
+use meridian_api::{CallError, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, ClientInfo, ErrorCode, KmsError, Operation, RegionName, Response};
 use meridian_proto::node::v1::{ForwardError, ForwardRequest, ForwardResponse, forward_response};
@@ -86,6 +86,7 @@ pub fn encode_query(answer: &Result<String, IamError>) -> ForwardResponse {
     ForwardResponse {
         result: Some(forward_response::Result::Response(answer.into())),
         applied_index: 0,
+        outcome: None,
     }
 }
 
@@ -187,7 +188,23 @@ pub fn encode(answer: Result<Bytes, CallError>, applied_index: u64) -> ForwardRe
     ForwardResponse {
         result: Some(result),
         applied_index,
+        outcome: None,
     }
+}
+
+/// Adds the outcome of the request to its response.
+pub fn with_outcome(mut response: ForwardResponse, outcome: &OutcomeSlot) -> ForwardResponse {
+    response.outcome = outcome.get().and_then(|it| serde_json::to_string(&it).ok());
+    response
+}
+
+/// The reverse of [`with_outcome`].
+pub fn read_outcome(response: &ForwardResponse, outcome: &OutcomeSlot) {
+    let sent = response
+        .outcome
+        .as_ref()
+        .and_then(|it| serde_json::from_str(it).ok());
+    outcome.set(sent.unwrap_or_default());
 }
 
 /// Whether another node has to be asked.
@@ -210,6 +227,7 @@ pub fn not_leader() -> ForwardResponse {
     ForwardResponse {
         result: Some(forward_response::Result::Error(error)),
         applied_index: 0,
+        outcome: None,
     }
 }
 

@@ -109,6 +109,7 @@ impl Leaders<'_> {
         region: &str,
         key_id: &str,
         material: Option<&str>,
+        fault: meridian_proto::v1::Fault,
     ) -> Result<(), Status> {
         let region: RegionName = region
             .parse()
@@ -116,6 +117,7 @@ impl Leaders<'_> {
         let message = v1::ExpireMaterialRequest {
             key_id: key_id.to_owned(),
             key_material_id: material.map(str::to_owned),
+            fault: Some(fault),
         };
         self.ask(&region, false, |mut client| {
             let message = message.clone();

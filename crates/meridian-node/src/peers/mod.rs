@@ -15,4 +15,5 @@ pub mod peer_health;
 pub mod raft_stream;
 pub mod raft_transport;
 pub mod remote_kms;
+pub mod request_site;
 pub mod secret_check;

@@ -1,14 +1,14 @@
 //! Forwards a client's call to a region whose nodes are in other processes.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use futures::{FutureExt, StreamExt};
-use meridian_api::{CallError, KeySetStates, Kms};
+use futures::{FutureExt, StreamExt, TryStreamExt};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_chaos::explain::{Applied, RequestEnd};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, RegionName, Request, Response, WATCH_KEY_SET};
+use meridian_kms::{Caller, Request, Response, WATCH_KEY_SET};
 use meridian_proto::node::v1::{ForwardRequest, ForwardResponse, StatusRequest};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::time_limits;
@@ -18,33 +18,71 @@ use tokio::time::Instant;
 use crate::peers::directory::Directory;
 use crate::peers::forwarded::{
     REJECTED, decode, decode_query, decode_watched, is_node_failure, is_refused, message,
-    query_message,
+    query_message, read_outcome,
 };
 use crate::peers::network::never_sent;
+use crate::peers::request_site::{RequestSite, RequestTrace};
 
 /// How long to wait for a node before another one is asked.
 const ASK_NEXT: Duration = Duration::from_millis(500);
 
 /// The KMS API of a region that is served by other processes.
 pub struct RemoteKms {
-    pub region: RegionName,
-    /// Where its nodes are.
-    pub directory: Arc<Directory>,
+    pub site: RequestSite,
+}
+
+/// Explains a request to which no node has responded, also if it is dropped.
+struct AwaitedResponse<'a> {
+    site: &'a RequestSite,
+    /// Taken when the wait ends.
+    trace: Option<RequestTrace>,
+    outcome: &'a OutcomeSlot,
+}
+
+impl AwaitedResponse<'_> {
+    fn end<T>(mut self, result: Result<T, CallError>) -> Result<T, CallError> {
+        if let (Some(trace), Err(error)) = (self.trace.take(), &result) {
+            // If it reached no node, no fault on requests can have acted on it.
+            let applied = error.is_definite().then(Applied::default);
+            self.outcome.set(self.site.explain(
+                &trace,
+                applied.as_ref(),
+                error.request_end(),
+                Vec::new(),
+            ));
+        }
+        result
+    }
+}
+
+impl Drop for AwaitedResponse<'_> {
+    fn drop(&mut self) {
+        if let Some(trace) = &self.trace {
+            self.outcome.set(
+                self.site
+                    .explain(trace, None, RequestEnd::Cancelled, Vec::new()),
+            );
+        }
+    }
 }
 
 impl Kms for RemoteKms {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
         async move {
             let operation = request.operation();
             let encoded = request.encode_proto();
-            let message = message(&self.region, &caller, operation.name(), encoded, false);
-            let answer = match operation.is_write() {
-                true => self.ask_once(message).await?,
-                false => {
-                    self.ask_any(|address| self.read_at(address, &message))
-                        .await?
-                }
-            };
+            let message = message(&self.site.region, &caller, operation.name(), encoded, false);
+            let awaited = self.await_response(operation.name(), &outcome);
+            let answer = awaited.end(match operation.is_write() {
+                true => self.ask_once(message).await,
+                false => self.ask_any(|it| self.read_at(it, &message)).await,
+            })?;
+            read_outcome(&answer, &outcome);
             decode(operation, answer.result)
         }
         .boxed()
@@ -54,11 +92,16 @@ impl Kms for RemoteKms {
         &self,
         caller: Caller,
         request: QueryRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         async move {
-            let message = query_message(&self.region, &caller, &request, false);
-            match self.ask_once(message).await {
-                Ok(answer) => decode_query(answer.result),
+            let message = query_message(&self.site.region, &caller, &request, false);
+            let awaited = self.await_response(request.action(), &outcome);
+            match awaited.end(self.ask_once(message).await) {
+                Ok(answer) => {
+                    read_outcome(&answer, &outcome);
+                    decode_query(answer.result)
+                }
                 Err(error) => Err(IamError::unavailable(error.message().unwrap_or_default())),
             }
         }
@@ -69,18 +112,35 @@ impl Kms for RemoteKms {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
         async move {
             let request = request.encode_to_vec();
-            let message = message(&self.region, &caller, WATCH_KEY_SET, request, false);
-            self.ask_any(|address| self.watch_at(address, &message))
-                .await?
+            let message = message(&self.site.region, &caller, WATCH_KEY_SET, request, false);
+            let awaited = self.await_response(WATCH_KEY_SET, &outcome);
+            awaited.end(
+                self.ask_any(|it| self.watch_at(it, &message, outcome.clone()))
+                    .await,
+            )?
         }
         .boxed()
     }
 }
 
 impl RemoteKms {
+    fn await_response<'a>(
+        &'a self,
+        operation: &str,
+        outcome: &'a OutcomeSlot,
+    ) -> AwaitedResponse<'a> {
+        let (site, trace) = (&self.site, Some(self.site.trace(operation)));
+        AwaitedResponse {
+            site,
+            trace,
+            outcome,
+        }
+    }
+
     /// Sends a call that may have its effect only once: to the first node that shows that it does
     /// not hang. While nodes are started again, or have much to do, it may take some time until one
     /// does; where there are none, nobody waits.
@@ -88,13 +148,13 @@ impl RemoteKms {
         let deadline = Instant::now() + time_limits::LEADER;
         loop {
             let (mut last, mut is_off) = (CallError::NoLeader, true);
-            for address in self.directory.to_ask(&self.region) {
+            for address in self.site.directory.to_ask(&self.site.region) {
                 if let Err(silence) = self.sign_of_life(&address).await {
                     is_off &= never_sent(&silence);
                     continue;
                 }
                 is_off = false;
-                match send(&self.directory, &address, message.clone()).await {
+                match send(&self.site.directory, &address, message.clone()).await {
                     // The call did not reach this node, so the next one can be asked.
                     Err(error) if error.is_definite() => last = error,
                     Ok(answer) if is_refused(&answer) => {}
@@ -110,12 +170,12 @@ impl RemoteKms {
 
     /// Asks a node whether it hangs, unless it has just answered.
     async fn sign_of_life(&self, address: &str) -> Result<(), tonic::Status> {
-        let health = &self.directory.peer_health;
+        let health = &self.site.directory.peer_health;
         if health.is_fresh(address) {
             return Ok(());
         }
         let asked = async {
-            let mut client = self.directory.client(address)?;
+            let mut client = self.site.directory.client(address)?;
             client.status(StatusRequest {}).await
         };
         let answer = tokio::time::timeout(ASK_NEXT, asked).await;
@@ -132,7 +192,7 @@ impl RemoteKms {
         address: String,
         message: &ForwardRequest,
     ) -> Result<ForwardResponse, CallError> {
-        let answer = send(&self.directory, &address, message.clone()).await?;
+        let answer = send(&self.site.directory, &address, message.clone()).await?;
         match is_refused(&answer) {
             true => Err(CallError::NoLeader),
             false => Ok(answer),
@@ -144,9 +204,11 @@ impl RemoteKms {
         &self,
         address: String,
         message: &ForwardRequest,
+        outcome: OutcomeSlot,
     ) -> Result<Result<KeySetStates, CallError>, CallError> {
         let opened = async {
-            self.directory
+            self.site
+                .directory
                 .client(&address)?
                 .forward_watch(message.clone())
                 .await
@@ -155,7 +217,10 @@ impl RemoteKms {
             return Err(CallError::NoLeader);
         };
         let is_rejected = response.metadata().contains_key(REJECTED);
-        let mut states = response.into_inner().map(decode_watched).boxed();
+        let messages = response
+            .into_inner()
+            .inspect_ok(move |it| read_outcome(it, &outcome));
+        let mut states = messages.map(decode_watched).boxed();
         if !is_rejected {
             return Ok(Ok(states));
         }
@@ -169,7 +234,7 @@ impl RemoteKms {
     where
         F: Future<Output = Result<T, CallError>>,
     {
-        let mut next = self.directory.to_ask(&self.region).into_iter();
+        let mut next = self.site.directory.to_ask(&self.site.region).into_iter();
         let mut asked = FuturesUnordered::new();
         let mut last = CallError::NoLeader;
         loop {

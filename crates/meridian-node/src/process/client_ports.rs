@@ -116,7 +116,7 @@ impl Cluster for OneNode {
             return None;
         }
         let kms = match is_crashed(&kms) {
-            true => Arc::new(CrashedNode),
+            true => Arc::new(CrashedNode(kms.node().site())),
             false => node_or_successor(self.1.local(&own), kms),
         };
         Some((own, kms))
@@ -129,15 +129,20 @@ impl Cluster for OneNode {
     fn home(&self) -> Option<Arc<dyn Kms>> {
         let kms = self.kms();
         if is_crashed(&kms) {
-            return Some(Arc::new(CrashedNode));
+            return Some(Arc::new(CrashedNode(kms.node().site())));
         }
-        let directory = kms.node().directory.clone();
-        let region = directory.home().clone();
+        let region = kms.node().directory.home().clone();
         Some(match self.1.local(&region) {
             local if region == kms.node().region => node_or_successor(local, kms),
             Some(home) => home,
-            None => Arc::new(RemoteKms { region, directory }),
+            None => Arc::new(RemoteKms {
+                site: self.1.site(&region),
+            }),
         })
+    }
+
+    fn has_identity_fault(&self, region: &str) -> bool {
+        self.1.has_identity_fault(region)
     }
 
     fn holder(&self, _: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {

@@ -10,6 +10,14 @@ impl RunningNode {
     /// Waits until a fault wants this node dead.
     pub async fn crashed(&self) {
         self.wait_until_down(true).await;
+        let node = self.kms().node();
+        let (region, faults) = (node.region.as_str(), node.faults.current());
+        let mut here = faults.there_in(region, meridian_api::machine_now_ms());
+        if let Some(crash) = here.find(|it| it.is_crash() && it.is_at_node(region, node.id)) {
+            node.faults
+                .lasting
+                .node_crashed(region, node.id, crash.clone());
+        }
     }
 
     /// Waits until no fault wants this node dead any more. Nobody can tell a process of its faults

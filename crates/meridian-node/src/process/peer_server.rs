@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::BoxStream;
-use meridian_api::{CallError, Kms, machine_now_ms};
-use meridian_chaos::Faults;
-use meridian_crypto::OsEntropy;
+use meridian_api::{CallError, Kms, OutcomeSlot, machine_now_ms};
+use meridian_chaos::explain::ExpiredMaterial;
+use meridian_chaos::{Fault, Faults};
+use meridian_crypto::{MaterialId, OsEntropy};
 use meridian_kms::Origin;
 use meridian_kms::{
-    Change, Entry, Operation, PreflightQuestion, Region, RegionName, Request, Standing,
+    Change, Entry, KeyRef, Operation, PreflightQuestion, Region, RegionName, Request, Standing,
 };
 use meridian_proto::node::v1;
 use meridian_proto::node::v1::node_server::Node;
@@ -170,21 +171,24 @@ impl Node for PeerServer {
         if !*accepts_calls || is_other_group || self.node.directory.own_problem.get().is_some() {
             return Ok(Reply::new(forwarded::not_leader()));
         }
+        let outcome = OutcomeSlot::default();
+        let reply = |response| Ok(Reply::new(forwarded::with_outcome(response, &outcome)));
         if message.operation == forwarded::QUERY {
             let request = serde_json::from_slice(&message.request).map_err(invalid)?;
             let answered = match message.to_leader && self.leader_elsewhere().is_some() {
                 true => return Ok(Reply::new(forwarded::not_leader())),
-                false => self.kms.query(caller, request).await,
+                false if message.to_leader => self.kms.query_at_leader(&caller, &request).await,
+                false => self.kms.query(caller, request, outcome.clone()).await,
             };
-            return Ok(Reply::new(forwarded::encode_query(&answered)));
+            return reply(forwarded::encode_query(&answered));
         }
         let operation = Operation::from_name(&message.operation);
         let operation = operation.ok_or_else(|| Status::unimplemented(&message.operation))?;
         let request = Request::decode_proto(operation, message.request).map_err(invalid)?;
         if !message.to_leader {
-            let answer = self.kms.call(caller, request).await;
+            let answer = self.kms.call(caller, request, outcome.clone()).await;
             let answer = answer.map(|response| response.encode_proto().into());
-            return Ok(Reply::new(forwarded::encode(answer, 0)));
+            return reply(forwarded::encode(answer, 0));
         }
         if self.leader_elsewhere().is_some() {
             return Ok(Reply::new(forwarded::not_leader()));
@@ -213,13 +217,16 @@ impl Node for PeerServer {
             return Err(Status::unavailable(problem.message));
         }
         let request = WatchKeySetRequest::decode(message.request).map_err(invalid)?;
-        let encode = |state: Result<KeySetState, CallError>| {
-            Ok(forwarded::encode(
-                state.map(|state| state.encode_to_vec().into()),
-                0,
-            ))
+        let outcome = OutcomeSlot::default();
+        let opened = self
+            .kms
+            .watch_key_set(caller, request, outcome.clone())
+            .await;
+        let encode = move |state: Result<KeySetState, CallError>| {
+            let response = forwarded::encode(state.map(|it| it.encode_to_vec().into()), 0);
+            Ok(forwarded::with_outcome(response, &outcome))
         };
-        match self.kms.watch_key_set(caller, request).await {
+        match opened {
             Ok(states) => Ok(Reply::new(states.map(encode).boxed())),
             Err(error) => {
                 let mut reply = Reply::new(futures::stream::iter([encode(Err(error))]).boxed());
@@ -345,11 +352,24 @@ impl Node for PeerServer {
         if let Some(leader) = self.leader_elsewhere() {
             return elsewhere(leader);
         }
-        let change = self.expiry(&call.into_inner())?;
-        match self.node.propose(change).await {
-            Ok(_) => Ok(Reply::new(v1::ExpireMaterialResponse {
-                leader_address: None,
-            })),
+        let request = call.into_inner();
+        let (key, material) = self.expiry(&request)?;
+        match self
+            .node
+            .propose(Change::MaterialExpires { key, material })
+            .await
+        {
+            Ok(_) => {
+                if let Some(Ok(fault)) = request
+                    .fault
+                    .map(|it| Fault::from_proto(it, String::new(), 0))
+                {
+                    self.record_expiry(Arc::new(fault), key, material);
+                }
+                Ok(Reply::new(v1::ExpireMaterialResponse {
+                    leader_address: None,
+                }))
+            }
             Err(NotCommitted::NotLeader) => elsewhere(self.leader_elsewhere().unwrap_or_default()),
             Err(NotCommitted::Unknown(why)) => Err(Status::unavailable(why)),
         }
@@ -417,7 +437,7 @@ impl PeerServer {
     }
 
     /// The change that lets material expire: the named one, or the newest in this region.
-    fn expiry(&self, request: &v1::ExpireMaterialRequest) -> Result<Change, Status> {
+    fn expiry(&self, request: &v1::ExpireMaterialRequest) -> Result<(KeyRef, MaterialId), Status> {
         let region = self.node.view.applied();
         let mut keys = region.keys().values();
         let wanted = meridian_chaos::short_key_name(&request.key_id).to_owned();
@@ -430,14 +450,30 @@ impl PeerServer {
             None => held.next(),
         };
         match key.zip(found) {
-            Some((key, material)) => Ok(Change::MaterialExpires {
-                key: key.key,
-                material: material.id,
-            }),
+            Some((key, material)) => Ok((key.key, material.id)),
             None => Err(Status::invalid_argument(format!(
                 "{} has no such imported material of {:?}",
                 self.node.region, request.key_id
             ))),
+        }
+    }
+
+    fn record_expiry(&self, fault: Arc<Fault>, key: KeyRef, material: MaterialId) {
+        if let Some(recorder) = &self.recorder {
+            recorder.fault_began(&fault);
+            recorder.fault_ended(&fault.id, 1);
+        }
+        let region = self.node.view.applied();
+        if let Some(expired_at) = region
+            .key(&key)
+            .and_then(|it| it.held.get(&material)?.expires)
+        {
+            self.node.faults.lasting.material_expired(ExpiredMaterial {
+                fault,
+                key,
+                material,
+                expired_at,
+            });
         }
     }
 

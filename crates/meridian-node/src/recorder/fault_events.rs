@@ -13,18 +13,22 @@ use crate::recorder::Recorder;
 
 /// Writes down faults as they begin and end, until it is dropped.
 pub async fn follow_faults(recorder: Arc<Recorder>, faults: ActiveFaults) {
-    let mut written = BTreeMap::new();
+    let mut changes = faults.follow();
     loop {
-        faults.until(|set, now| active(set, now) != written).await;
-        written = recorder.write_faults(&faults);
+        let written = recorder.write_faults(&faults);
+        tokio::select! {
+            () = faults.until(|set, now| active(set, now) != written) => {}
+            // Whoever changed them may have written a fault that has ended since.
+            _ = changes.changed() => {}
+        }
     }
 }
 
 impl Recorder {
     /// Writes which faults have ended and begun since the last call. Returns the active ones.
     pub fn write_faults(&self, counted: &ActiveFaults) -> BTreeMap<String, Fault> {
-        let after = active(&counted.current(), machine_now_ms());
         let mut state = self.state();
+        let after = active(&counted.current(), machine_now_ms());
         let before = std::mem::replace(&mut state.faults, after.clone());
         let at_ms = state.journal.now_ms();
         for (id, fault) in &before {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use meridian_judge::history::HistoryEvent;
-use meridian_judge::record::{VERSION, VERSION_3, header, seen_line};
+use meridian_judge::record::{VERSION, header, seen_line};
 use meridian_kms::RegionName;
 
 use crate::recorder::part::{Header, Note, header_line, note_line};
@@ -21,8 +21,9 @@ pub struct Journal {
     bytes: u64,
     /// One node writes what it knows, to be put together with what others write.
     is_part: bool,
-    /// Replaces the first line, which is as long, when the first event needs version 3.
-    header_3: Option<String>,
+    /// The version and the regions in the first line of a history. The line is replaced, by one that
+    /// is as long, when an event needs a newer version.
+    header: Option<(u32, Vec<RegionName>)>,
     /// Why the rest is missing.
     broken: Option<String>,
 }
@@ -40,7 +41,7 @@ impl Journal {
     /// It cannot be written, or holds something.
     pub fn create(path: &Path, regions: &[RegionName]) -> std::io::Result<Journal> {
         let mut journal = Journal::begin(path, &header(regions, VERSION), false)?;
-        journal.header_3 = Some(header(regions, VERSION_3));
+        journal.header = Some((VERSION, regions.to_vec()));
         Ok(journal)
     }
 
@@ -72,7 +73,7 @@ impl Journal {
             began: Instant::now(),
             bytes: first.len() as u64,
             is_part,
-            header_3: None,
+            header: None,
             broken: None,
         })
     }
@@ -82,7 +83,7 @@ impl Journal {
         Journal {
             file: self.file.take(),
             path: self.path.clone(),
-            header_3: self.header_3.take(),
+            header: self.header.take(),
             broken: self.broken.clone(),
             ..*self
         }
@@ -100,7 +101,11 @@ impl Journal {
 
     /// One more thing was seen.
     pub fn write(&mut self, seen: &HistoryEvent) {
-        if let Some(header) = self.header_3.take_if(|_| seen.needs_version_3()) {
+        if let Some((version, regions)) = &mut self.header
+            && *version < seen.format_version()
+        {
+            *version = seen.format_version();
+            let header = header(regions, *version);
             self.try_writing(|file| {
                 file.rewind()?;
                 file.write_all(header.as_bytes())?;

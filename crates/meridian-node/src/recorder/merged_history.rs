@@ -263,6 +263,19 @@ impl MergedHistory {
                 let call = open.call;
                 self.seen.push(HistoryEvent::Unknown { at_ms, call, sound });
             }
+            HistoryEvent::Outcome {
+                at_ms,
+                call,
+                outcome,
+            } => {
+                if let Some(call) = self.open.get(&(part, call)).map(|it| it.call) {
+                    self.seen.push(HistoryEvent::Outcome {
+                        at_ms,
+                        call,
+                        outcome,
+                    });
+                }
+            }
             seen => self.seen.push(seen),
         }
     }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use meridian_api::{CallError, machine_now_ms};
 use meridian_chaos::Faults;
+use meridian_chaos::explain::RequestOutcome;
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 use meridian_kms::{Caller, KeyRef, KmsArn, Operation, RegionName, Request, Response};
 use meridian_raft::NodeId;
@@ -124,6 +125,12 @@ impl Recorder {
 }
 
 impl OpenCall {
+    pub fn record_outcome(&self, outcome: &RequestOutcome) {
+        if !outcome.is_empty() {
+            self.recorder.state().write_outcome(self.call, outcome);
+        }
+    }
+
     /// Records the answer just before the client gets it.
     pub fn end(mut self, answer: &Result<Response, CallError>) {
         self.ended = true;
@@ -290,7 +297,13 @@ fn oldest_view(node: &RaftNode) -> Option<u64> {
 
 impl Recorder {
     /// A client calls a region of which no node runs.
-    pub fn nobody_answers(&self, region: &RegionName, caller: &Caller, request: &Request) {
+    pub fn nobody_answers(
+        &self,
+        region: &RegionName,
+        caller: &Caller,
+        request: &Request,
+        outcome: &RequestOutcome,
+    ) {
         let mut state = self.state();
         if state.journal.is_part() {
             return;
@@ -307,6 +320,8 @@ impl Recorder {
             ..Invoked::of(request, &self.regions())
         };
         state.journal.write(&HistoryEvent::Invoke(invoked));
+        state.write_outcome(call, outcome);
+        let at_ms = state.journal.now_ms();
         state.journal.write(&HistoryEvent::Fail {
             at_ms,
             call,

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::recorder::reading::UpgradedLines;
 
-/// The version that is written.
-const VERSION: u32 = 1;
+/// The version that is written. Version 1 has no outcomes of requests.
+const VERSION: u32 = 4;
 
 /// The name that the first line begins with.
 const FORMAT: &str = "meridian part";
@@ -169,8 +169,8 @@ pub fn read_header(path: &Path) -> anyhow::Result<Header> {
     let header: Header = serde_json::from_str(&first)
         .with_context(|| format!("{name} is not a node history file"))?;
     anyhow::ensure!(
-        header.format == FORMAT && header.version == VERSION,
-        "{name} is not a node history file of version {VERSION}"
+        header.format == FORMAT && matches!(header.version, 1 | VERSION),
+        "{name} is not a node history file of version 1 or {VERSION}"
     );
     let known = header.regions.len();
     anyhow::ensure!(

@@ -37,11 +37,11 @@ impl EncryptionContexts {
     /// Puts both contexts into the reason of a request that may have sent the wrong one. A known
     /// ciphertext has not been modified, so the context is the only possible cause.
     pub fn explain(&self, record: &mut RequestRecord) {
-        if let Some(reason) = &mut record.reason
-            && reason.kind == ReasonKind::EncryptionContext
+        if let Some(explanation) = &mut record.explanation
+            && explanation.kind == ReasonKind::EncryptionContext
             && let Some(expected) = record.input_hash.and_then(|it| self.contexts.get(&it))
         {
-            reason.text = format!(
+            explanation.text = format!(
                 "The encryption context differs from the one used to encrypt: the ciphertext was \
                  made with {expected}, and this request sent {}.",
                 describe(&record.encryption_context)

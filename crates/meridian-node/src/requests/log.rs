@@ -12,9 +12,7 @@ use meridian_api::RequestRecord;
 use meridian_proto::v1::RequestBatch;
 use tokio::sync::watch;
 
-use crate::faults::active_faults::ActiveFaults;
 use crate::requests::encryption_contexts::EncryptionContexts;
-use crate::requests::fault_reason;
 use crate::requests::sampler::Sampler;
 
 /// The value `off` disables the log.
@@ -36,7 +34,6 @@ const BATCH_INTERVAL: Duration = Duration::from_millis(50);
 pub struct RequestLog {
     is_enabled: bool,
     created: Instant,
-    faults: ActiveFaults,
     requests: Sampler,
     failures: Sampler,
     dropped: AtomicU64,
@@ -55,11 +52,10 @@ struct Retained {
 }
 
 impl RequestLog {
-    pub fn new(faults: ActiveFaults) -> RequestLog {
+    pub fn new() -> RequestLog {
         RequestLog {
             is_enabled: std::env::var_os(SWITCH).is_none_or(|it| it != "off"),
             created: Instant::now(),
-            faults,
             requests: Sampler::default(),
             failures: Sampler::default(),
             dropped: AtomicU64::new(0),
@@ -91,10 +87,7 @@ impl RequestLog {
         is_sampled
     }
 
-    pub fn add(&self, mut record: RequestRecord) {
-        if record.has_failed() {
-            fault_reason::explain(&mut record, &self.faults.follow().borrow());
-        }
+    pub fn add(&self, record: RequestRecord) {
         self.retained().add(record);
         if self.changed.receiver_count() > 0 {
             self.changed.send_replace(());
@@ -175,7 +168,7 @@ mod tests {
     }
 
     fn new_log() -> Arc<RequestLog> {
-        Arc::new(RequestLog::new(ActiveFaults::default()))
+        Arc::new(RequestLog::new())
     }
 
     #[test]

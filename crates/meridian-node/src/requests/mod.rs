@@ -1,6 +1,5 @@
 //! The request log: recent client requests, and why each failed one failed. `GET /requests`.
 
 mod encryption_contexts;
-mod fault_reason;
 pub mod log;
 mod sampler;

@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
 
-use meridian_api::{Cluster, Kms};
+use meridian_api::{Cluster, Kms, machine_now_ms};
 use meridian_kms::RegionName;
-use meridian_kms::iam::IssuedKey;
+use meridian_kms::iam::{GET_CALLER_IDENTITY, IssuedKey};
 use meridian_raft::NodeId;
 
 use crate::config::node_config::NodeConfig;
+use crate::faults::active_faults::ActiveFaults;
 use crate::peers::directory::Directory;
 use crate::peers::remote_kms::RemoteKms;
+use crate::peers::request_site::RequestSite;
 use crate::routing::generation::CurrentGeneration;
 use crate::routing::interception::{BeforeCall, InterceptedRegion};
 use crate::routing::local_region::LocalRegion;
@@ -20,6 +22,7 @@ use crate::serving::kms::NodeKms;
 pub struct AllRegions {
     here: RwLock<BTreeMap<RegionName, Arc<LocalRegion>>>,
     directory: Arc<Directory>,
+    faults: ActiveFaults,
     before_call: OnceLock<BeforeCall>,
     generation: CurrentGeneration,
     starter: RegionStarterSlot,
@@ -29,12 +32,14 @@ impl AllRegions {
     /// For a process of these nodes, none of which runs yet.
     pub fn new(
         directory: Arc<Directory>,
+        faults: ActiveFaults,
         nodes: &[NodeConfig],
         generation: &CurrentGeneration,
     ) -> AllRegions {
         let all = AllRegions {
             here: RwLock::default(),
             directory,
+            faults,
             before_call: OnceLock::new(),
             generation: generation.clone(),
             starter: RegionStarterSlot::default(),
@@ -52,11 +57,20 @@ impl AllRegions {
             added.entry(&node.region).or_default().push(node.node_id);
         }
         let added = added.into_iter().map(|(name, nodes)| {
-            let region = LocalRegion::new(name, &nodes, &self.generation, &self.starter);
+            let region = LocalRegion::new(self.site(name), &nodes, &self.generation, &self.starter);
             (name.clone(), Arc::new(region))
         });
         let mut here = self.here.write().unwrap_or_else(PoisonError::into_inner);
         here.extend(added);
+    }
+
+    pub fn site(&self, region: &RegionName) -> RequestSite {
+        RequestSite {
+            region: region.clone(),
+            node: None,
+            directory: self.directory.clone(),
+            faults: self.faults.clone(),
+        }
     }
 
     /// A region that has not started is none.
@@ -155,8 +169,7 @@ impl Cluster for AllRegions {
             return Some((region, Arc::new(new)));
         }
         let kms = RemoteKms {
-            region: region.clone(),
-            directory: self.directory.clone(),
+            site: self.site(&region),
         };
         Some((region, Arc::new(kms)))
     }
@@ -169,6 +182,12 @@ impl Cluster for AllRegions {
     fn home(&self) -> Option<Arc<dyn Kms>> {
         let (_, kms) = self.region(self.directory.home().as_str())?;
         Some(kms)
+    }
+
+    fn has_identity_fault(&self, region: &str) -> bool {
+        self.faults
+            .current()
+            .targets_operation(region, GET_CALLER_IDENTITY, machine_now_ms())
     }
 
     fn holder(&self, region: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, KeyRef, RegionName, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
@@ -45,7 +45,7 @@ pub type CallOutcome = Result<Option<KeyRef>, String>;
 /// Runs before the client gets its response.
 pub type AfterCall = Box<dyn FnOnce(CallOutcome) -> BoxFuture<'static, ()> + Send>;
 
-/// What to do with one call. Calls of STS and IAM ignore the injection.
+/// What to do with one call.
 #[derive(Default)]
 pub struct Interception {
     pub injection: Injection,
@@ -77,9 +77,14 @@ impl InterceptedRegion {
 }
 
 impl Kms for InterceptedRegion {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
         if caller.is_lookup() {
-            return self.region.call(caller, request);
+            return self.region.call(caller, request, outcome);
         }
         let view = self.region.pick().map(|kms| kms.node().view.applied());
         let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
@@ -92,7 +97,10 @@ impl Kms for InterceptedRegion {
         Box::pin(async move {
             let Interception { injection, after } = (self.before)(arriving).await;
             let account = caller.account;
-            let answer = self.region.call_with(caller, request, injection).await;
+            let answer = self
+                .region
+                .call_with(caller, request, injection, outcome)
+                .await;
             if let Some(after) = after {
                 let outcome = match &answer {
                     Ok(Response::CreateKey(created)) => {
@@ -113,11 +121,15 @@ impl Kms for InterceptedRegion {
         &self,
         caller: Caller,
         request: QueryRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(async move {
             let arriving = self.arriving(&caller, request.action());
-            let after = (self.before)(arriving).await.after;
-            let answer = self.region.query(caller, request).await;
+            let Interception { injection, after } = (self.before)(arriving).await;
+            let answer = self
+                .region
+                .query_with(caller, request, injection, outcome)
+                .await;
             if let Some(after) = after {
                 let outcome = answer.as_ref().map(|_| None);
                 after(outcome.map_err(|error| error.code.to_string())).await;
@@ -142,7 +154,8 @@ impl Kms for InterceptedRegion {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        self.region.watch_key_set(caller, request)
+        self.region.watch_key_set(caller, request, outcome)
     }
 }

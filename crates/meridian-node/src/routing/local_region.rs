@@ -4,20 +4,22 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_chaos::explain::RequestOutcome;
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, RegionName, Request, Response};
+use meridian_kms::{Caller, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 use tokio::sync::watch;
 
 use crate::faults::injection::Injection;
+use crate::peers::request_site::RequestSite;
 use crate::routing::generation::CurrentGeneration;
 use crate::routing::new_region::{NewRegion, RegionStarterSlot};
 use crate::serving::kms::NodeKms;
 
 pub struct LocalRegion {
-    name: RegionName,
+    site: RequestSite,
     /// `None` while a node does not run.
     nodes: BTreeMap<NodeId, Mutex<Option<NodeKms>>>,
     /// False while the region starts or is reset. Calls wait until then.
@@ -29,13 +31,13 @@ pub struct LocalRegion {
 impl LocalRegion {
     /// A region that is not ready, and none of whose nodes runs.
     pub fn new(
-        name: &RegionName,
+        site: RequestSite,
         nodes: &[NodeId],
         generation: &CurrentGeneration,
         starter: &RegionStarterSlot,
     ) -> LocalRegion {
         LocalRegion {
-            name: name.clone(),
+            site,
             nodes: nodes.iter().map(|id| (*id, Mutex::default())).collect(),
             is_ready: watch::Sender::new(false),
             generation: generation.clone(),
@@ -110,16 +112,55 @@ impl LocalRegion {
         caller: Caller,
         request: Request,
         injection: Injection,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
         match picked {
             None => {
+                let explained = self.explain_down(request.operation().name());
                 if let Some(recorder) = self.generation.get().recorder {
-                    recorder.nobody_answers(&self.name, &caller, &request);
+                    recorder.nobody_answers(&self.site.region, &caller, &request, &explained);
                 }
+                outcome.set(explained);
                 Box::pin(async { Err(CallError::NoLeader) })
             }
-            Some(kms) => kms.begin_with(caller, request, injection),
+            Some(kms) => kms.begin_with(caller, request, injection, outcome),
         }
+    }
+
+    fn explain_down(&self, operation: &str) -> RequestOutcome {
+        self.site
+            .explain_unserved(operation, CallError::NoLeader.request_end())
+    }
+
+    /// Explains and records a request to STS or IAM, or a stream, that finds no node running.
+    fn report_down(&self, operation: &str, caller: &Caller, outcome: &OutcomeSlot) {
+        let explained = self.explain_down(operation);
+        if let Some(recorder) = self
+            .generation
+            .get()
+            .recorder
+            .filter(|_| !caller.is_lookup())
+        {
+            let request = (operation, caller.invocation.as_deref());
+            let code = Some(CallError::NoLeader.code());
+            recorder.other_request(&self.site.region, request, code, &explained);
+        }
+        outcome.set(explained);
+    }
+
+    /// As [`Kms::query`], with faults for this one call.
+    pub async fn query_with(
+        &self,
+        caller: Caller,
+        request: QueryRequest,
+        injection: Injection,
+        outcome: OutcomeSlot,
+    ) -> Result<String, IamError> {
+        let Some(kms) = self.when_ready(|| self.pick()).await else {
+            self.report_down(request.action(), &caller, &outcome);
+            return Err(IamError::unavailable("the region is down"));
+        };
+        kms.query_with(caller, request, injection, outcome).await
     }
 
     /// The nodes that run.
@@ -134,11 +175,12 @@ impl LocalRegion {
         caller: Caller,
         request: Request,
         injection: Injection,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<Response, CallError>> {
         let Some(picked) = self.if_ready(|| self.pick()) else {
             return Box::pin(async move {
                 self.ready().await;
-                self.call_with(caller, request, injection).await
+                self.call_with(caller, request, injection, outcome).await
             });
         };
         if let Request::ReplicateKey(replicate) = &request
@@ -152,29 +194,31 @@ impl LocalRegion {
                     // If it does not start, the call is refused as one to an unknown region.
                     let _ = region.start().await;
                 }
-                self.begin(picked, caller, request, injection).await
+                self.begin(picked, caller, request, injection, outcome)
+                    .await
             });
         }
-        self.begin(picked, caller, request, injection)
+        self.begin(picked, caller, request, injection, outcome)
     }
 }
 
 impl Kms for LocalRegion {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
-        self.call_with(caller, request, Injection::default())
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
+        self.call_with(caller, request, Injection::default(), outcome)
     }
 
     fn query(
         &self,
         caller: Caller,
         request: QueryRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
-        Box::pin(async move {
-            match self.when_ready(|| self.pick()).await {
-                Some(kms) => kms.query(caller, request).await,
-                None => Err(IamError::unavailable("the region is down")),
-            }
-        })
+        Box::pin(self.query_with(caller, request, Injection::default(), outcome))
     }
 
     fn now_ms(&self) -> Option<i64> {
@@ -194,11 +238,14 @@ impl Kms for LocalRegion {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
         Box::pin(async move {
-            let picked = self.when_ready(|| self.pick()).await;
-            let kms = picked.ok_or(CallError::NoLeader)?;
-            kms.watch_key_set(caller, request).await
+            let Some(kms) = self.when_ready(|| self.pick()).await else {
+                self.report_down(WATCH_KEY_SET, &caller, &outcome);
+                return Err(CallError::NoLeader);
+            };
+            kms.watch_key_set(caller, request, outcome).await
         })
     }
 }

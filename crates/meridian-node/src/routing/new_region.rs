@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use meridian_api::{CallError, KeySetStates, Kms};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::{Caller, RegionName, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
 
@@ -62,15 +62,27 @@ impl NewRegion {
 }
 
 impl Kms for NewRegion {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
-        async move { self.start().await?.call(caller, request).await }.boxed()
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
+        async move { self.start().await?.call(caller, request, outcome).await }.boxed()
     }
 
     fn watch_key_set(
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        async move { self.start().await?.watch_key_set(caller, request).await }.boxed()
+        async move {
+            self.start()
+                .await?
+                .watch_key_set(caller, request, outcome)
+                .await
+        }
+        .boxed()
     }
 }

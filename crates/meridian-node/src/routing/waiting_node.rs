@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
@@ -36,18 +36,24 @@ impl WaitingNode {
 }
 
 impl Kms for WaitingNode {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
-        Box::pin(async move { self.node().await?.begin(caller, request).await })
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
+        Box::pin(async move { self.node().await?.call(caller, request, outcome).await })
     }
 
     fn query(
         &self,
         caller: Caller,
         request: QueryRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(async move {
             match self.node().await {
-                Ok(kms) => kms.query(caller, request).await,
+                Ok(kms) => kms.query(caller, request, outcome).await,
                 Err(_) => Err(IamError::unavailable("the node is down")),
             }
         })
@@ -69,7 +75,13 @@ impl Kms for WaitingNode {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        Box::pin(async move { self.node().await?.watch_key_set(caller, request).await })
+        Box::pin(async move {
+            self.node()
+                .await?
+                .watch_key_set(caller, request, outcome)
+                .await
+        })
     }
 }

@@ -1,10 +1,11 @@
 //! Implements for a real node what `meridian-serving` needs to serve a call.
 
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use meridian_api::CallError;
 use meridian_chaos::Staleness;
+use meridian_chaos::explain::StaleRead;
 use meridian_crypto::{ImportToken, OsEntropy, WrappingKey, WrappingKeySpec};
 use meridian_emulators::localstack::custom_key;
 use meridian_iam::Identity;
@@ -12,11 +13,12 @@ use meridian_kms::identity::Known;
 use meridian_kms::{
     Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KmsError, Plan,
     PlanAnswers, PlanEffects, PreflightAnswer, PreflightQuestion, ProxyExchange, ProxyQuestion,
-    ROTATION_TAKES_MS, Region, RegionName, Request, Response, Wrapping,
+    ROTATION_TAKES_MS, Region, RegionName, Request, Response, Timestamp, Wrapping,
 };
 use meridian_kms::{lacks_wrapping_key, wrapping_key_needed};
 use meridian_serving::{
-    Attempt, KmsNode, Member, NotCommitted, Peers, Settled, serve, settle, spread_grants, view_of,
+    Attempt, KmsNode, Member, NotCommitted, Peers, Settled, confirm_stale_read,
+    possible_stale_read, serve, settle, spread_grants, view_of,
 };
 use tokio::sync::OnceCell;
 
@@ -37,6 +39,8 @@ pub struct ClientCall<'a> {
     staleness: Staleness,
     /// The state that stale reads see, if it is not chosen by its age.
     older_state: Option<Arc<Region>>,
+    /// Set if a `stale` fault has changed the result.
+    pub stale_read: OnceLock<StaleRead>,
     /// Replaces the node's state once a reset has interrupted the call.
     last_state: Option<Arc<Region>>,
     /// Set by an operator, whom policies do not stop and for whom rotations take no time.
@@ -62,6 +66,7 @@ impl<'a> ClientCall<'a> {
             request,
             staleness,
             older_state: None,
+            stale_read: OnceLock::new(),
             last_state: None,
             operator: None,
             wrapping_key: OnceCell::new(),
@@ -78,22 +83,22 @@ impl<'a> ClientCall<'a> {
         self
     }
 
-    pub fn with_older_state(mut self, older: Arc<Region>) -> ClientCall<'a> {
-        self.older_state = Some(older);
+    pub fn with_older_state(mut self, older: Option<Arc<Region>>) -> ClientCall<'a> {
+        self.older_state = older;
         self
     }
 
     /// Serves the call at the node that has received it.
-    pub async fn serve(mut self) -> Result<Response, CallError> {
+    pub async fn serve(&mut self) -> Result<Response, CallError> {
         // Pinned here, so that the large future is not copied into the next one.
-        if let Some(answer) = self.services.reset.unless_reset(pin!(serve(&self))).await {
+        if let Some(answer) = self.services.reset.unless_reset(pin!(serve(&*self))).await {
             return answer;
         }
         self.last_state = self.services.state_before_reset();
         if self.last_state.is_none() || self.request.operation().is_write() {
             return Err(interrupted());
         }
-        match settle(&self, &self.staleness, &mut PlanAnswers::default()).await? {
+        match settle(&*self, &self.staleness, &mut PlanAnswers::default()).await? {
             Settled::Reply(response) => Ok(response),
             Settled::Commit(_) => Err(interrupted()),
         }
@@ -106,6 +111,32 @@ impl<'a> ClientCall<'a> {
         grants: Option<&Region>,
         answers: &PlanAnswers,
     ) -> Result<Plan, KmsError> {
+        let services = self.services;
+        let (plan, now) = self.plan_only(region, grants, answers)?;
+        if let Request::CreateKey(new) = self.request
+            && new.origin.as_deref() == Some("EXTERNAL")
+        {
+            services.wrapping_keys.expect_import();
+        }
+        let operation = self.request.operation();
+        if let Plan::Reply(response) = &plan
+            && operation.is_use()
+        {
+            for key in response.keys_used() {
+                let request_id = &self.caller.request_id;
+                services.uses.note(key, operation, now, request_id);
+            }
+        }
+        Ok(plan)
+    }
+
+    /// The plan, and the time for which it is made. For a read, this has no side effects.
+    fn plan_only(
+        &self,
+        region: &Region,
+        grants: Option<&Region>,
+        answers: &PlanAnswers,
+    ) -> Result<(Plan, Timestamp), KmsError> {
         let services = self.services;
         let mut entropy = OsEntropy;
         let unwrap = |token: &ImportToken, wrapped: &[u8]| {
@@ -129,21 +160,41 @@ impl<'a> ClientCall<'a> {
         cx.effects.spread_grants = grants;
         cx.wrapping.unwrap = &unwrap;
         let plan = region.plan(&mut cx)?;
-        if let Request::CreateKey(new) = self.request
-            && new.origin.as_deref() == Some("EXTERNAL")
+        Ok((plan, cx.now))
+    }
+
+    /// Plans on a state and on the grants that are in force, in the blocking pool if that is slow.
+    async fn plan_on(
+        &self,
+        (region, grants): (Arc<Region>, Option<Arc<Region>>),
+        answers: &PlanAnswers,
+    ) -> Result<Plan, KmsError> {
+        let services = self.services;
+        let ended = |Aborted| KmsError::bare(ErrorCode::KMSInternalException);
+        if let Request::GetParametersForImport(request) = self.request
+            && let Some(spec) = wrapping_key_needed(request)
+            && self.wrapping_key.get().is_none()
         {
-            services.wrapping_keys.expect_import();
-        }
-        let operation = self.request.operation();
-        if let Plan::Reply(response) = &plan
-            && operation.is_use()
-        {
-            for key in response.keys_used() {
-                let request_id = &cx.caller.request_id;
-                services.uses.note(key, operation, cx.now, request_id);
+            // Most of what is refused is refused before this is missing.
+            let planned = self.plan_now(&region, grants.as_deref(), answers);
+            if !lacks_wrapping_key(&planned) {
+                return planned;
             }
+            let take = || self.take_wrapping_key(spec);
+            let taken = self.wrapping_key.get_or_try_init(take).await;
+            taken.map_err(ended)?;
         }
-        Ok(plan)
+        if self.operator.is_some() || !self.request.takes_long() {
+            return self.plan_now(&region, grants.as_deref(), answers);
+        }
+        let (owned, caller, request) =
+            (services.clone(), self.caller.clone(), self.request.clone());
+        let answers = answers.clone();
+        let planning = services.blocking_pool.run(move || {
+            let call = ClientCall::new(&owned, &caller, &request, Staleness::default());
+            call.plan_now(&region, grants.as_deref(), &answers)
+        });
+        planning.await.map_err(ended)?
     }
 
     /// Reports this node's uses of keys first, if a policy decides this call by the last one.
@@ -258,44 +309,29 @@ impl KmsNode for ClientCall<'_> {
 
     async fn plan(&self, staleness: &Staleness, answers: &PlanAnswers) -> Result<Plan, KmsError> {
         self.report_uses_for_policies().await;
-        let services = self.services;
-        let ended = |Aborted| KmsError::bare(ErrorCode::KMSInternalException);
-        let current = &services.node.view;
-        let (region, grants) = match (&self.last_state, &self.older_state) {
-            (Some(last), _) => (last.clone(), None),
-            (None, None) => (
-                view_of(current, staleness),
-                spread_grants(current, staleness),
-            ),
-            (None, Some(older)) => {
-                let views = PinnedViews { current, older };
-                (view_of(&views, staleness), spread_grants(&views, staleness))
-            }
+        if let Some(last) = &self.last_state {
+            return self.plan_on((last.clone(), None), answers).await;
+        }
+        let views = PinnedViews::new(
+            &self.services.node.view,
+            staleness,
+            self.older_state.as_ref(),
+        );
+        let seen = |it: &Staleness| (view_of(&views, it), spread_grants(&views, it));
+        let result = self.plan_on(seen(staleness), answers).await;
+        let plan_again = |it: &Staleness| {
+            let (region, grants) = seen(it);
+            Ok(self.plan_only(&region, grants.as_deref(), answers)?.0)
         };
-        if let Request::GetParametersForImport(request) = self.request
-            && let Some(spec) = wrapping_key_needed(request)
-            && self.wrapping_key.get().is_none()
-        {
-            // Most of what is refused is refused before this is missing.
-            let planned = self.plan_now(&region, grants.as_deref(), answers);
-            if !lacks_wrapping_key(&planned) {
-                return planned;
-            }
-            let take = || self.take_wrapping_key(spec);
-            let taken = self.wrapping_key.get_or_try_init(take).await;
-            taken.map_err(ended)?;
+        let stale = match possible_stale_read(&views, staleness, (self.caller, self.request)) {
+            // Another RSA key pair would take too long.
+            possible if self.request.takes_long() => possible.filter(|_| result.is_err()),
+            possible => possible.and_then(|it| confirm_stale_read(it, &result, plan_again)),
+        };
+        if let Some(stale) = stale {
+            self.stale_read.get_or_init(|| stale);
         }
-        if self.operator.is_some() || !self.request.takes_long() {
-            return self.plan_now(&region, grants.as_deref(), answers);
-        }
-        let (owned, caller, request) =
-            (services.clone(), self.caller.clone(), self.request.clone());
-        let answers = answers.clone();
-        let planning = services.blocking_pool.run(move || {
-            let call = ClientCall::new(&owned, &caller, &request, Staleness::default());
-            call.plan_now(&region, grants.as_deref(), &answers)
-        });
-        planning.await.map_err(ended)?
+        result
     }
 
     async fn ask_region(&self, question: &PreflightQuestion) -> Option<PreflightAnswer> {

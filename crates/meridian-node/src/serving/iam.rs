@@ -1,20 +1,91 @@
 //! Implements for a real node what `meridian-serving` needs to serve an IAM or STS request.
 
+use std::sync::Arc;
+
+use meridian_api::{CallError, OutcomeSlot, http_status};
+use meridian_chaos::Service;
+use meridian_chaos::explain::RequestEnd;
 use meridian_crypto::OsEntropy;
-use meridian_kms::iam::{IamError, QueryContext, QueryPlan, QueryRequest};
-use meridian_kms::{Caller, Change, CommitResult, RegionName};
+use meridian_kms::iam::{GET_CALLER_IDENTITY, IamError, QueryContext, QueryPlan, QueryRequest};
+use meridian_kms::{Caller, Change, CommitResult, Reason, RegionName};
 use meridian_serving::{IamNode, IamResult, Member, NotCommitted, Peers, Views as _, serve_iam};
 
+use crate::faults::injection::Injection;
 use crate::serving::forward;
 use crate::serving::reset::INTERRUPTED;
 use crate::serving::services::Services;
+use crate::serving::tracker::{Recording, RequestTracker};
 use crate::state::raft_node::LeaderLookup;
+
+/// Serves a client's request, with the faults on it.
+///
+/// # Errors
+/// As [`serve_iam`], or the error of a fault.
+pub async fn receive(
+    services: &Arc<Services>,
+    caller: &Caller,
+    request: &QueryRequest,
+    injection: &Injection,
+    outcome: OutcomeSlot,
+) -> IamResult {
+    let service = if request.is_for_sts() {
+        Service::Sts
+    } else {
+        Service::Iam
+    };
+    let operation = request.action();
+    let effects = services.call_effects((service, operation), caller, None, injection);
+    let mut tracker = RequestTracker::new(
+        services,
+        operation,
+        effects,
+        Recording::other(caller),
+        outcome,
+    );
+    let work = async {
+        match (service, operation) {
+            // The port responds to it, unless a fault does.
+            (Service::Sts, GET_CALLER_IDENTITY) => Ok(String::new()),
+            _ => serve(services, caller, request).await,
+        }
+    };
+    let result = tracker
+        .run(Box::pin(work))
+        .await
+        .unwrap_or_else(|it| Err(injected_error(&it)));
+    match &result {
+        Ok(_) => tracker.finish(RequestEnd::Succeeded, None),
+        Err(error) => tracker.finish(request_end(error), Some(&error.code)),
+    }
+    result
+}
+
+fn injected_error(error: &CallError) -> IamError {
+    let message = error.message().unwrap_or_default();
+    match error {
+        CallError::Timeout { .. } => IamError::new(500, "ServiceFailure", message),
+        _ => IamError::new(http_status(error).as_u16(), error.code(), message),
+    }
+}
+
+fn request_end(error: &IamError) -> RequestEnd<'_> {
+    let (code, message) = (error.code.as_str(), error.message.clone());
+    if error.status >= 500 {
+        return RequestEnd::Unavailable { message };
+    }
+    let reason = error.reason.as_deref().cloned();
+    let reason = reason.unwrap_or_else(|| Reason::from_code(code, Some(&message)));
+    RequestEnd::Rejected { code, reason }
+}
 
 /// Serves a request at the node that has received it.
 ///
 /// # Errors
 /// As [`serve_iam`].
 pub async fn serve(services: &Services, caller: &Caller, request: &QueryRequest) -> IamResult {
+    if let Some(problem) = services.node.directory.own_problem.get() {
+        return Err(IamError::unavailable(problem.message));
+    }
     services.node.resumed().await;
     let call = IamCall {
         services,

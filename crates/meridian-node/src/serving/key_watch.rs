@@ -1,30 +1,32 @@
 //! Serves WatchKeySet at one node.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::try_unfold;
-use meridian_api::{CallError, KeySetStates};
-use meridian_chaos::Staleness;
+use meridian_api::{CallError, KeySetStates, OutcomeSlot};
+use meridian_chaos::{CallEffects, Service, Staleness};
 use meridian_kms::{Caller, ErrorCode, KeyRef, Region, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::{DescribeKeyRequest, KeySetState, WatchKeySetRequest};
-use meridian_serving::{pass_on, refusal_by_fault};
 use tokio::sync::watch;
 
+use crate::faults::injection::Injection;
 use crate::serving::client_call::ClientCall;
 use crate::serving::leader_check::LeaderLost;
 use crate::serving::services::Services;
+use crate::serving::tracker::{Recording, RequestTracker};
 
 /// Opens a stream for a caller who may describe the key.
 pub(super) async fn open(
     services: Arc<Services>,
     caller: Caller,
     request: WatchKeySetRequest,
+    outcome: OutcomeSlot,
 ) -> Result<KeySetStates, CallError> {
     let target = Target {
         services,
         caller,
+        outcome,
         waits_for_key: request.wait_for_key(),
         describe: Request::DescribeKey(DescribeKeyRequest {
             key_id: Some(request.key_id.unwrap_or_default()),
@@ -50,6 +52,7 @@ struct Target {
     caller: Caller,
     describe: Request,
     waits_for_key: bool,
+    outcome: OutcomeSlot,
 }
 
 impl Target {
@@ -60,12 +63,31 @@ impl Target {
         if caller.is_lookup() {
             return Ok(());
         }
-        let Some(effects) = services.call_effects(WATCH_KEY_SET, caller, &self.describe) else {
+        let operation = (Service::Kms, WATCH_KEY_SET);
+        let effects = services.call_effects(
+            operation,
+            caller,
+            Some(&self.describe),
+            &Injection::default(),
+        );
+        if effects.is_none() {
             return Ok(());
-        };
-        let delay = tokio::time::sleep(Duration::from_millis(effects.delay_ms));
-        services.reset.unless_reset(delay).await;
-        refusal_by_fault(&effects).map_or_else(|| pass_on(&effects, Ok(())), Err)
+        }
+        let mut tracker = self.tracker(effects);
+        let result = tracker.run(async {}).await;
+        tracker.finish_with(result.as_ref().err());
+        result
+    }
+
+    /// Explains an error that no fault on requests has injected.
+    fn explained(&self, error: CallError) -> CallError {
+        self.tracker(None).finish_with(Some(&error));
+        error
+    }
+
+    fn tracker(&self, effects: Option<CallEffects>) -> RequestTracker {
+        let (recording, slot) = (Recording::other(&self.caller), self.outcome.clone());
+        RequestTracker::new(&self.services, WATCH_KEY_SET, effects, recording, slot)
     }
 
     /// Authorizes the caller with a linearizable read. `None` if the stream has to wait for the key.
@@ -73,7 +95,7 @@ impl Target {
         if let Some(refusal) = self.services.refusal() {
             return Err(refusal);
         }
-        let call = ClientCall::new(
+        let mut call = ClientCall::new(
             &self.services,
             &self.caller,
             &self.describe,
@@ -87,7 +109,7 @@ impl Target {
             {
                 return Ok(None);
             }
-            Err(error) => return Err(error),
+            Err(error) => return Err(self.explained(error)),
         };
         let region = self.services.node.view.applied();
         let key = arn.and_then(|arn| region.meant(&self.caller, &arn));
@@ -124,7 +146,9 @@ impl KeyWatch {
                 }
                 return Ok(Some((state, self)));
             }
-            self.changed().await?;
+            self.changed()
+                .await
+                .map_err(|it| self.target.explained(it))?;
         }
     }
 

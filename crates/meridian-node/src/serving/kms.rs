@@ -2,27 +2,25 @@
 //! `meridian-serving` does the rest.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms};
-use meridian_chaos::{CallEffects, Staleness};
+use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_chaos::explain::{RequestEnd, StaleRead};
+use meridian_chaos::{Service, Staleness, request_key};
 use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
-    Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Request, Response,
+    Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Reason, Request, Response,
     is_of_unknown_region,
 };
 use meridian_proto::v1::WatchKeySetRequest;
-use meridian_serving::{
-    Attempt, Views as _, may_answer_at_once, pass_on, refusal_by_fault, serve_at_leader,
-};
+use meridian_serving::{Attempt, Views as _, may_answer_at_once, serve_at_leader};
 
 use crate::faults::injection::Injection;
 use crate::serving::client_call::ClientCall;
-use crate::serving::pinned_views::staleness_of;
 use crate::serving::services::Services;
+use crate::serving::tracker::{Recording, RequestTracker};
 use crate::serving::{iam, key_watch};
 use crate::state::raft_node::RaftNode;
 
@@ -99,9 +97,26 @@ impl NodeKms {
         Some(IssuedKey { secret, holder })
     }
 
+    /// Explains a request that failed authentication, if this node has stale IAM data.
+    pub fn explain_unknown_access_key(&self, operation: &str, code: &str, outcome: OutcomeSlot) {
+        if self.node().has_stale_principals() {
+            let recording = Recording::Other { invocation: None };
+            let reason = Reason::from_code(code, None);
+            RequestTracker::new(&self.services, operation, None, recording, outcome)
+                .finish(RequestEnd::Rejected { code, reason }, Some(code));
+        }
+    }
+
     /// The fast path: no await, no lock that is held across one, no disk. `None` if there is no
     /// answer at once.
     fn answer_at_once(&self, caller: &Caller, request: &Request) -> Option<Response> {
+        let has_caught_up = self.node().has_caught_up();
+        if !may_answer_at_once(request.operation(), &Staleness::default(), has_caught_up)
+            || request.takes_long()
+            || self.services.refusal().is_some()
+        {
+            return None;
+        }
         let region = self.services.node.view.newest();
         let call = ClientCall::new(&self.services, caller, request, Staleness::default());
         match call.plan_now(&region, None, &PlanAnswers::default()) {
@@ -118,122 +133,132 @@ impl NodeKms {
         caller: Caller,
         request: Request,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        self.begin_with(caller, request, Injection::default())
+        self.begin_with(
+            caller,
+            request,
+            Injection::default(),
+            OutcomeSlot::default(),
+        )
     }
 
-    /// The same, with more faults for this one call.
+    /// The same, with more faults for this one call, and with a place for its outcome.
     pub fn begin_with(
         &self,
         caller: Caller,
         request: Request,
         injection: Injection,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
-        let operation = request.operation().name();
-        let effects = injection.add_to(self.services.call_effects(operation, &caller, &request));
-        let Some(recorder) = &self.services.recorder else {
-            return self.receive(caller, request, effects, injection);
-        };
-        let refused = effects.as_ref().is_some_and(|it| it.refuse.is_some());
-        let call = recorder.begin(self.node(), &caller, &request, refused, &injection);
-        let answer = self.receive(caller, request, effects, injection);
-        async move {
-            let answer = answer.await;
-            call.end(&answer);
-            answer
-        }
-        .boxed()
-    }
-
-    fn receive(
-        &self,
-        caller: Caller,
-        request: Request,
-        effects: Option<CallEffects>,
-        injection: Injection,
-    ) -> BoxFuture<'static, Result<Response, CallError>> {
-        let Some(effects) = effects else {
-            return self.serve(caller, request);
-        };
-        let kms = self.clone();
-        async move {
-            kms.services.node.resumed().await;
-            let delay = tokio::time::sleep(Duration::from_millis(effects.delay_ms));
-            kms.services.reset.unless_reset(delay).await;
-            if let Some(refusal) = refusal_by_fault(&effects) {
-                return Err(refusal);
-            }
-            let answer = match injection.stale {
-                Some((part, older)) if !request.operation().is_write() => {
-                    let call =
-                        ClientCall::new(&kms.services, &caller, &request, staleness_of(part));
-                    call.with_older_state(older).serve().await
-                }
-                _ => kms.serve(caller, request).await,
-            };
-            pass_on(&effects, answer)
-        }
-        .boxed()
-    }
-
-    fn serve(
-        &self,
-        caller: Caller,
-        request: Request,
-    ) -> BoxFuture<'static, Result<Response, CallError>> {
-        if let Some(refusal) = self.services.refusal() {
-            return futures::future::ready(Err(refusal)).boxed();
-        }
-        let services = &self.services;
-        let operation = request.operation();
-        let staleness = match operation.is_write() {
-            true => Staleness::default(),
-            false => services
-                .node
-                .faults
-                .staleness(services.node.region.as_str(), services.node.id),
-        };
-        if may_answer_at_once(operation, &staleness, services.node.has_caught_up())
-            && !request.takes_long()
+        let (services, operation) = (&self.services, request.operation().name());
+        let effects = services.call_effects(
+            (Service::Kms, operation),
+            &caller,
+            Some(&request),
+            &injection,
+        );
+        let recorded = services.recorder.as_ref().map(|recorder| {
+            let refused = effects
+                .as_ref()
+                .is_some_and(|it| it.refuse.is_some() || it.hang);
+            Box::new(recorder.begin(self.node(), &caller, &request, refused, &injection))
+        });
+        if effects.is_none()
             && let Some(response) = self.answer_at_once(&caller, &request)
         {
-            return futures::future::ready(Ok(response)).boxed();
+            let result = Ok(response);
+            if let Some(call) = recorded {
+                call.end(&result);
+            }
+            return futures::future::ready(result).boxed();
         }
+        let recording = recorded.map_or(Recording::Off, Recording::Call);
+        let mut tracker = RequestTracker::new(services, operation, effects, recording, outcome);
+        tracker.set_key(request_key(&self.node().view.applied(), &caller, &request));
         let kms = self.clone();
         async move {
-            let call = ClientCall::new(&kms.services, &caller, &request, staleness);
-            let answer = call.serve().await;
-            answer.map(|mut response| {
-                // `apply` writes this response, and does not know the principals of the seed.
-                if let Response::ReplicateKey(replica) = &mut response
-                    && let Some(policy) = &mut replica.replica_policy
-                {
-                    *policy = kms
-                        .services
-                        .authorization
-                        .known(&kms.services.node.view.newest())
-                        .with_arns(policy);
-                }
-                response
-            })
+            let served = tracker
+                .run(Box::pin(kms.serve(&caller, &request, injection)))
+                .await;
+            let (result, stale_read) = served.unwrap_or_else(|error| (Err(error), None));
+            tracker.set_stale_read(stale_read);
+            tracker.finish_call(&result);
+            result
         }
         .boxed()
+    }
+
+    async fn serve(
+        &self,
+        caller: &Caller,
+        request: &Request,
+        injection: Injection,
+    ) -> (Result<Response, CallError>, Option<StaleRead>) {
+        let (services, node) = (&self.services, self.node());
+        if let Some(refusal) = services.refusal() {
+            return (Err(refusal), None);
+        }
+        let (staleness, older) = match injection.stale {
+            _ if request.operation().is_write() => (Staleness::default(), None),
+            Some((fault, older)) => (Staleness::of(&fault), Some(older)),
+            None => (node.faults.staleness(node.region.as_str(), node.id), None),
+        };
+        let mut call =
+            ClientCall::new(services, caller, request, staleness).with_older_state(older);
+        let mut result = call.serve().await;
+        // `apply` writes this response, and does not know the principals of the seed.
+        if let Ok(Response::ReplicateKey(replica)) = &mut result
+            && let Some(policy) = &mut replica.replica_policy
+        {
+            *policy = services
+                .authorization
+                .known(&node.view.newest())
+                .with_arns(policy);
+        }
+        (result, call.stale_read.take())
+    }
+
+    /// As [`Kms::query`], with more faults for this one call.
+    pub fn query_with(
+        &self,
+        caller: Caller,
+        request: QueryRequest,
+        injection: Injection,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<String, IamError>> {
+        async move { iam::receive(&self.services, &caller, &request, &injection, outcome).await }
+            .boxed()
+    }
+
+    /// Serves a request to STS or IAM to which a follower has applied the faults.
+    ///
+    /// # Errors
+    /// As [`Kms::query`].
+    pub async fn query_at_leader(
+        &self,
+        caller: &Caller,
+        request: &QueryRequest,
+    ) -> Result<String, IamError> {
+        iam::serve(&self.services, caller, request).await
     }
 }
 
 impl Kms for NodeKms {
-    fn call(&self, caller: Caller, request: Request) -> BoxFuture<'_, Result<Response, CallError>> {
-        self.begin(caller, request)
+    fn call(
+        &self,
+        caller: Caller,
+        request: Request,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'_, Result<Response, CallError>> {
+        self.begin_with(caller, request, Injection::default(), outcome)
     }
 
     fn query(
         &self,
         caller: Caller,
         request: QueryRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
-        if let Some(problem) = self.node().directory.own_problem.get() {
-            return futures::future::ready(Err(IamError::unavailable(problem.message))).boxed();
-        }
-        async move { iam::serve(&self.services, &caller, &request).await }.boxed()
+        self.query_with(caller, request, Injection::default(), outcome)
     }
 
     fn now_ms(&self) -> Option<i64> {
@@ -256,7 +281,8 @@ impl Kms for NodeKms {
         &self,
         caller: Caller,
         request: WatchKeySetRequest,
+        outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        key_watch::open(self.services.clone(), caller, request).boxed()
+        key_watch::open(self.services.clone(), caller, request, outcome).boxed()
     }
 }

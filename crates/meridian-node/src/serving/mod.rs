@@ -14,6 +14,7 @@ mod other_regions;
 mod pinned_views;
 pub mod reset;
 pub mod services;
+mod tracker;
 pub mod wrapping_keys;
 pub mod xks_proxies;
 mod xks_tls;

@@ -1,35 +1,43 @@
-//! Lets one read see a given earlier state of the region.
+//! The states that one stale read can see. They do not change while it is planned and explained.
 
 use std::sync::Arc;
 
-use meridian_chaos::{Part, Staleness};
+use meridian_chaos::{Effect, Staleness};
 use meridian_kms::Region;
 use meridian_serving::Views;
 
-use crate::state::view::View;
+pub struct PinnedViews {
+    newest: Arc<Region>,
+    /// Each with its lag in milliseconds.
+    older: Vec<(u64, Arc<Region>)>,
+}
 
-/// A staleness that selects this part. Its age is arbitrary, since [`PinnedViews`] ignores it.
-pub fn staleness_of(part: Part) -> Staleness {
-    let mut staleness = Staleness::default();
-    match part {
-        Part::Whole => staleness.whole_ms = Some(1),
-        _ => staleness.of_ms = [(part, 1)].into(),
+impl PinnedViews {
+    /// `given` replaces the state of any age.
+    pub fn new(
+        views: &impl Views,
+        staleness: &Staleness,
+        given: Option<&Arc<Region>>,
+    ) -> PinnedViews {
+        let lags = staleness.faults.iter().filter_map(|it| match &it.effect {
+            Effect::Stale(stale) => Some(stale.by_ms),
+            _ => None,
+        });
+        let state = |ms| (ms, given.cloned().unwrap_or_else(|| views.of_ms_ago(ms)));
+        PinnedViews {
+            older: lags.map(state).collect(),
+            newest: views.newest(),
+        }
     }
-    staleness
 }
 
-/// Views in which every older state is one given state.
-pub struct PinnedViews<'a> {
-    pub current: &'a View,
-    pub older: &'a Arc<Region>,
-}
-
-impl Views for PinnedViews<'_> {
+impl Views for PinnedViews {
     fn newest(&self) -> Arc<Region> {
-        self.current.newest()
+        self.newest.clone()
     }
 
-    fn of_ms_ago(&self, _: u64) -> Arc<Region> {
-        self.older.clone()
+    fn of_ms_ago(&self, lag_ms: u64) -> Arc<Region> {
+        let found = self.older.iter().find(|(ms, _)| *ms == lag_ms);
+        found.map_or(&self.newest, |(_, state)| state).clone()
     }
 }

@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use meridian_api::{CallError, machine_now_ms};
-use meridian_chaos::{CallEffects, IncomingCall, call_key_names};
+use meridian_chaos::{CallEffects, IncomingCall, Service, call_key_names};
 use meridian_crypto::{AttestationRoot, Vault};
 use meridian_kms::{Caller, Change, CommitResult, Region, Request};
 use meridian_serving::NotCommitted;
 
 use crate::background::key_uses::KeyUses;
 use crate::background::usage_flush::UsageFlush;
+use crate::faults::injection::Injection;
 use crate::peers::links::Links;
 use crate::recorder::Recorder;
 use crate::serving::authorization::Authorization;
@@ -58,32 +59,28 @@ impl Services {
         Some(self.node.view.at_this_time(state))
     }
 
-    /// What faults do to a call. `None` if there are none.
+    /// What faults do to a call. `None` if there are none. Only a KMS request names keys.
     pub(super) fn call_effects(
         &self,
-        operation: &str,
+        (service, operation): (Service, &str),
         caller: &Caller,
-        request: &Request,
+        request: Option<&Request>,
+        injection: &Injection,
     ) -> Option<CallEffects> {
         let faults = &self.node.faults;
-        if faults.is_calm() {
+        if faults.is_calm() && injection.is_none() {
             return None;
         }
-        let account = caller.account.to_string();
-        let by_key = faults
-            .follow()
-            .borrow()
-            .filters_calls_by_key(machine_now_ms());
-        let key_names = match by_key {
-            true => call_key_names(&self.node.view.applied(), caller, request),
-            false => Vec::new(),
-        };
-        Some(faults.call_effects(&IncomingCall {
+        let by_key = faults.current().filters_calls_by_key(machine_now_ms());
+        let names = |it| call_key_names(&self.node.view.applied(), caller, it);
+        let call = IncomingCall {
             region: self.node.region.as_str(),
+            service,
             operation,
-            key_names: &key_names,
-            account: &account,
-        }))
+            key_names: &request.filter(|_| by_key).map(names).unwrap_or_default(),
+            account: &caller.account.to_string(),
+        };
+        Some(faults.call_effects(&call, &injection.faults))
     }
 
     /// Proposes a client's change, and records which request the entry belongs to.

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use crate::faults::active_faults::ActiveFaults;
 use crate::faults::messages::{Delivery, MessageFailure};
 use crate::peers::directory::Directory;
+use crate::peers::request_site::RequestSite;
 use crate::state::region_states::RegionStates;
 use crate::state::view::View;
 use crate::topology::node_name::node_name;
@@ -38,7 +39,7 @@ pub struct RaftNode {
     pub directory: Arc<Directory>,
     pub faults: ActiveFaults,
     status: watch::Receiver<Status>,
-    states: Arc<RegionStates>,
+    pub states: Arc<RegionStates>,
     /// After a restart a node applies its log again. Until it has, its state can be older than
     /// responses that it gave before.
     caught_up: AtomicBool,
@@ -65,6 +66,15 @@ impl RaftNode {
             states,
             caught_up: AtomicBool::new(false),
             start_id: rand::random(),
+        }
+    }
+
+    pub fn site(&self) -> RequestSite {
+        RequestSite {
+            region: self.region.clone(),
+            node: Some(self.id),
+            directory: self.directory.clone(),
+            faults: self.faults.clone(),
         }
     }
 
@@ -105,6 +115,12 @@ impl RaftNode {
                 Cow::Owned(region.with_older(&older, OlderPart::Principals))
             }
         }
+    }
+
+    /// Whether a fault hides a change of IAM from this node.
+    pub fn has_stale_principals(&self) -> bool {
+        let newest = self.view.applied();
+        matches!(self.heard(&newest), Cow::Owned(heard) if heard.accounts() != newest.accounts())
     }
 
     /// Waits while a fault pauses this node.
@@ -222,6 +238,9 @@ impl RaftNode {
             // before is older.
             self.caught_up.store(true, Ordering::Release);
             self.states.has_caught_up(&self.region);
+            self.faults
+                .lasting
+                .node_recovered(self.region.as_str(), self.id);
         }
         applied
     }

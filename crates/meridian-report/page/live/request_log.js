@@ -62,7 +62,7 @@ export function filtered(records, { filter, region, result, showsOwnReads }, clu
   const text = (/** @type {RequestRecord} */ it) =>
     [
       [it.id, it.region, it.caller, it.user_agent, it.operation, it.key_id, it.key_arn],
-      [aliasOf(it, cluster), it.result, it.message, it.reason?.text],
+      [aliasOf(it, cluster), it.result, it.message, (it.reason ?? it.explanation)?.text],
       contextPairs(it.encryption_context),
       contextPairs(it.destination_encryption_context),
     ]

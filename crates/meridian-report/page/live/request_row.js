@@ -50,11 +50,12 @@ export function requestRow(record, cluster, onOpen) {
       element("td", { role: "cell", class: `of-${name}`, title: title || undefined }, content),
     ),
   );
+  const reason = record.reason ?? record.explanation;
   const group = element(
     "tbody",
     { class: hasFailed(record) && "failed", role: "rowgroup" },
     summary,
-    record.reason && wideRow("reason", reasonText(record.reason.text)),
+    reason && wideRow("reason", reasonText(reason.text)),
   );
   summary.addEventListener("click", (/** @type {MouseEvent} */ { target }) => {
     if (target instanceof HTMLAnchorElement) return;

@@ -49,6 +49,7 @@
  * @property {string} [message]
  * @property {number} latency_ms
  * @property {{ kind: string, text: string }} [reason]
+ * @property {{ text: string }} [explanation]
  */
 
 /**

@@ -63,6 +63,8 @@ const began = {
   words: { place: `${US} ↔ ${EU}`, effect: "cut" },
 };
 
+const explained = (cause, ...faults) => ({ explanation: { cause, faults, key: KEY } });
+
 test("a rotation is told as its calls and what came of them", () => {
   const both = [material("aa", "CURRENT"), material("bb", PENDING)];
   const change = (type) => ({ type, material: "bb" });
@@ -93,8 +95,8 @@ test("a refusal leads to the change of its key, and to the faults that were ther
   const known = cluster(
     { ...began, at_ms: 5 },
     [6, 1, ...DISABLED],
-    { ...refused, at_ms: 8, message: `${ARN} is disabled.` },
-    { ...refused, at_ms: 9, message: `${ARN} is disabled.` },
+    { ...refused, at_ms: 8, message: `${ARN} is disabled.`, ...explained("key_disabled") },
+    { ...refused, at_ms: 9, message: `${ARN} is disabled.`, ...explained("key_disabled") },
     { type: "fault_ended", at_ms: 2005, id: "7", struck: 1 },
   );
   assert.deepEqual(told(known), [
@@ -115,7 +117,7 @@ test("a call that a fault refuses has that fault as its cause", () => {
   const refused = { type: "refused", region: 0, operation: "CreateKey", message: "Rate exceeded" };
   const known = cluster(
     { type: "fault_began", at_ms: 5, id: "8", kind: "calls refuse", site: { region: 0 }, fault },
-    { ...refused, at_ms: 6, code: "ThrottlingException" },
+    { ...refused, at_ms: 6, code: "ThrottlingException", ...explained("injected_fault", "8") },
     { ...refused, at_ms: 7, code: "ValidationException" },
   );
   const [rule, throttled] = happenings(known, Infinity, ALL);
@@ -170,13 +172,13 @@ test("a long run of refusals is the same from every moment, and a new one begins
 
 test("a call that is refused before the change is noticed leads to it all the same", () => {
   const disabled = [60, 1, ...DISABLED];
-  const known = cluster(refusal(10, "DisabledException", `${ARN} is disabled.`), disabled);
+  const known = cluster({ ...refusal(10, "DisabledException", ""), ...explained("key_disabled") }, disabled);
   assert.equal(because(known), "eu-west-1 disabled orders");
 });
 
 test("a key that is not found leads to the replica that is on its way", () => {
   const missed = refusal(30, "NotFoundException", `Key '${ARN}' does not exist`);
-  const known = cluster([20, 0, {}, { type: "ReplicateKey", to: EU }], missed);
+  const known = cluster([20, 0, {}, { type: "ReplicateKey", to: EU }], { ...missed, ...explained("key_not_replicated") });
   assert.equal(because(known), "us-east-1 replicated orders to eu-west-1");
 });
 

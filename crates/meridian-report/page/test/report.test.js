@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { verdict } from "../headline.js";
 import { spanLabels } from "../material.js";
 import { wholePromises } from "../promises.js";
-import { kinds, outcome, requests } from "../refusals.js";
 
 test("the headline is about the application first, and else about the promises", () => {
   const words = (report) => verdict({ cases: [], violation: null, ...report }).words;
@@ -36,35 +35,6 @@ test("a part of a promise is no promise, but tests it", () => {
       ["sessions", 0],
     ],
   );
-});
-
-test("an outage is one line, and what was lost comes first", () => {
-  const refusal = (at_ms, operation, cause, answered_after_ms) => ({
-    at_ms,
-    operation,
-    cause,
-    answered_after_ms,
-    attempts: 2,
-    region: "eu-west-1",
-    code: "X",
-  });
-  const found = kinds([
-    refusal(1, "Encrypt", "ready 1.2 s later", 30),
-    refusal(2, "Encrypt", "ready 9 ms later", null),
-    refusal(3, "Decrypt", "ready 8 ms later", 90),
-  ]);
-  assert.deepEqual(
-    found.map((kind) => kind.map((it) => it.at_ms)),
-    [[2], [1, 3]],
-  );
-  assert.deepEqual(found.map(requests), [
-    "Encrypt in eu-west-1",
-    "Encrypt and Decrypt in eu-west-1",
-  ]);
-  assert.deepEqual(found.map(outcome), [
-    "failed after 2 attempts",
-    "succeeded after 30 ms to 90 ms",
-  ]);
 });
 
 test("a span says only what is not usual", () => {

@@ -1,11 +1,13 @@
 //! Mistakes in the tests and test faults of a scenario.
 
-use meridian_chaos::{At, Fault, Nodes, UNAVAILABLE};
+use meridian_chaos::{At, Fault, Nodes, Service, UNAVAILABLE};
 use meridian_kms::{ErrorCode, Operation, RegionName};
 use meridian_proto::v1;
 
 use super::Check;
 use crate::action::regions_of;
+use crate::nth_call::check_trigger;
+use crate::planned_fault::{PlannedAction, PlannedFault};
 use crate::scenario::VERSION_WITH_TESTS;
 use crate::test_fault::{TestEffect, TestFault};
 
@@ -38,15 +40,25 @@ impl Check<'_> {
         if let Some(until) = &fault.until {
             self.unless_ok(&["until", "region"], region(&until.region));
         }
-        // A fault of the cluster can also start at a call of IAM or STS.
-        if !matches!(fault.effect, TestEffect::Fault(_)) {
+        if matches!(
+            fault.effect,
+            TestEffect::Stale(_) | TestEffect::OtherClient { .. }
+        ) {
             self.unless_ok(&["operation"], operation(&fault.operation));
+        } else if !matches!(fault.effect, TestEffect::Fault(_)) {
+            self.unless_ok(&["operation"], check_trigger(&fault.operation));
         }
+        let is_on_kms = Service::of_operation(&fault.operation).is_none_or(|it| it == Service::Kms);
         let effect = match &fault.effect {
             TestEffect::Refuse { attempts: 0, .. } => {
                 Err("`attempts` must be at least 1".to_owned())
             }
-            TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => error_code(code),
+            TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => {
+                match PlannedFault::from(fault).action {
+                    PlannedAction::Inject(planned) if !is_on_kms => self.cluster_fault(&planned),
+                    _ => error_code(code),
+                }
+            }
             TestEffect::Fault(fault) => self.cluster_fault(&fault.0),
             TestEffect::OtherClient {
                 operation: name,

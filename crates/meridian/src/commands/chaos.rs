@@ -1,10 +1,7 @@
 //! `meridian chaos`: makes things go wrong in a running cluster, and heals them.
 
-mod fault;
 #[cfg(test)]
 mod reference;
-pub mod synonyms;
-mod values;
 
 use std::time::Duration;
 
@@ -14,15 +11,14 @@ use meridian_chaos::{Profile, words};
 use meridian_client::Cluster;
 use meridian_compat::fault::{from_json, to_json as document};
 use meridian_proto::proto_json::to_json;
-use meridian_proto::v1::fault::Effect;
 use meridian_proto::v1::{
     AddFaultRequest, ClearFaultsRequest, Fault, ListFaultsRequest, ListFaultsResponse,
     RemoveFaultRequest, SetProfileRequest,
 };
+use meridian_scenario::fault_syntax::command::FaultCommand;
 use serde_json::{Value, json};
 
 use crate::args::{ClientArgs, OutputFormat};
-pub use crate::commands::chaos::fault::{FaultCommand, fault_step};
 use crate::console::{Console, counted};
 use crate::table::Table;
 use crate::{profiles, span};
@@ -128,14 +124,14 @@ async fn add(cluster: &Cluster, console: Console, mut fault: Fault) -> anyhow::R
     };
     fault.id = cluster.add_fault(request).await?.id;
     let parsed = meridian_chaos::Fault::from_proto(fault.clone(), String::new(), 0);
-    if parsed.is_ok_and(|it| it.leader_region().is_some())
+    if parsed.as_ref().is_ok_and(|it| it.leader_region().is_some())
         && let Ok(active) = cluster.list_faults(ListFaultsRequest {}).await
         && let Some(resolved) = active.faults.into_iter().find(|it| it.id == fault.id)
     {
         // Show which node that was.
         fault.at = resolved.at;
     }
-    if let Some(Effect::ExpireMaterial(())) = fault.effect {
+    if parsed.is_ok_and(|it| it.acts_once()) {
         console.say(format!("{}, until it is imported again", words(&fault)));
         console.document(&document(&fault));
         return Ok(());

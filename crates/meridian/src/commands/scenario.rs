@@ -25,7 +25,7 @@ enum ScenarioCommand {
     /// Validate scenario files, and list errors with line and column
     Check(check::CheckArgs),
     /// Run a scenario, and check its expectations and the guarantees
-    Run(RunArgs),
+    Run(Box<RunArgs>),
     /// Convert CloudTrail records to a scenario
     ///
     /// The scenario repeats each request at its recorded time, and expects the same result.

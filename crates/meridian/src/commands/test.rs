@@ -21,7 +21,6 @@ use crate::args::OutputFormat;
 use crate::args::app::AppArgs;
 use crate::args::cluster::ClusterArgs;
 use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
-use crate::commands::chaos::fault_step;
 use crate::commands::scenario::files;
 use crate::commands::test::run::Run;
 use crate::console::{Console, dim};
@@ -58,7 +57,7 @@ pub struct TestArgs {
     /// Takes the arguments of a `meridian chaos` command, plus `at` for the start (a time or an
     /// operation) and `for` for the duration: 'cut us-east-1 eu-west-1 at 2s for 10s', 'crash
     /// eu-west-1 at Decrypt'.
-    #[arg(long, alias = "trouble", value_name = "FAULT", value_parser = fault_step)]
+    #[arg(long, alias = "trouble", value_name = "FAULT", value_parser = FaultStep::parse)]
     fault: Vec<FaultStep>,
     /// Run this scenario while the command runs
     ///

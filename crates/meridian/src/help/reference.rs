@@ -5,8 +5,8 @@ use clap::{Arg, Args as _, Command, CommandFactory as _, Subcommand as _};
 use super::{GROUPS, examples};
 use crate::args::cluster::ClusterArgs;
 use crate::cli::Cli;
-use crate::commands::chaos::FaultCommand;
 use crate::generated::{assert_current, cell};
+use meridian_scenario::fault_syntax::command::FaultCommand;
 
 const HEAD: &str = "# Commands
 

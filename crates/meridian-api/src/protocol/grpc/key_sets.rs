@@ -83,5 +83,6 @@ async fn open(
     let mut violations = Vec::new();
     request.violations(&mut violations);
     reject_violations(&violations)?;
-    kms.watch_key_set(caller, request).await
+    kms.watch_key_set(caller, request, observation.slot.clone())
+        .await
 }

@@ -13,6 +13,7 @@ pub fn refuse(events: &RecentEvents, code: &'static str) {
     events.refused(|_, _| {
         Some(LiveEvent::Refused {
             reason: None,
+            explanation: None,
             at_ms: 0,
             region: 0,
             operation: "Encrypt",

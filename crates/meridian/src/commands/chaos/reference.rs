@@ -3,12 +3,12 @@
 use meridian_chaos::Profile;
 use prost_reflect::{FieldDescriptor, Kind};
 
-use crate::commands::chaos::fault::{
-    about, comment, effects, fields, flag_name, kinds, usages, value_name,
-};
-use crate::commands::chaos::values::kebab;
 use crate::generated::{assert_current, cell};
 use crate::profiles;
+use meridian_scenario::fault_syntax::command::kebab;
+use meridian_scenario::fault_syntax::command::{
+    about, comment, effects, fields, flag_name, kinds, usages, value_name,
+};
 
 const HEAD: &str = r#"# Faults
 
@@ -27,7 +27,7 @@ same fault as JSON or YAML, and `--print` converts a command to JSON:
 | link: between two regions, or two nodes of one region | `us-east-1 eu-west-1` | `"link": {"from": "us-east-1", "to": "eu-west-1"}` |
 | node | `eu-west-1/2` | `"node": "eu-west-1/2"` |
 | region, with all its nodes | `eu-west-1` | `"region": "eu-west-1"` |
-| calls: client requests to a region | `eu-west-1`, narrowed by `--operation`, `--key`, `--account` | `"calls": {"region": "eu-west-1"}`, narrowed by `operation`, `key_id`, `account` |
+| calls: client requests to a region | `eu-west-1`, narrowed by `--operation`, `--service`, `--key`, `--account` | `"calls": {"region": "eu-west-1"}`, narrowed by `operation`, `service`, `key_id`, `account` |
 | keys in a region | `eu-west-1`, narrowed by `--key`, `--material` | `"keys": {"region": "eu-west-1"}`, narrowed by `key_id`, `key_material_id` |
 
 A command affects both directions of a link unless you add `--one-way`. JSON affects one direction
@@ -35,6 +35,9 @@ unless you add `"both_directions": true`.
 
 `--key` takes a key ID, a key ARN, an alias ARN, or an alias with or without `alias/`. It matches
 however a request names that key.
+
+A fault on calls affects KMS, unless its `--service` is `sts` or `iam` or its `--operation` belongs to
+one of them. The cluster's first region serves all IAM requests.
 
 A fault that can never apply is refused: an account without 12 digits, a malformed key ARN or key
 material ID, `--first` below `--every`, or a probability that rounds to 0 (the smallest is 0.001).
@@ -98,8 +101,8 @@ fn section(effect: &FieldDescriptor) -> String {
         .collect();
     let name = effect.name();
     let about = comment(effect.parent_message().parent_file(), effect.path());
-    let alias =
-        super::synonyms::alias(name).map(|it| format!(" The command has the alias `{it}`."));
+    let alias = meridian_scenario::fault_syntax::synonyms::alias(name)
+        .map(|it| format!(" The command has the alias `{it}`."));
     let about = about + &alias.unwrap_or_default();
     let usages = usages(effect).join("\n");
     let title = kebab(name);

@@ -63,7 +63,9 @@ pub fn text(record: &LoggedRequest, verbose: bool) -> String {
         }
     }
     let message = terminal(record.message());
-    let mut reason = terminal(record.reason.as_ref().map_or("", |it| &it.text));
+    // A read that returned old data has only an explanation.
+    let explanation = record.explanation.as_ref().map_or("", |it| &it.text);
+    let mut reason = terminal(record.reason.as_ref().map_or(explanation, |it| &it.text));
     if reason.trim_end_matches('.') == message.trim_end_matches('.') {
         reason.clear();
     }

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use meridian_analysis::RequestResult;
 use meridian_escape::{markdown, markdown_code, markdown_code_block};
 
 use crate::commands::test::run::Run;
 use crate::report_files;
 
-/// Requests that are named for each run, at most.
+/// Causes that are listed for each run, at most.
 const REFUSALS_MAX: usize = 20;
 
 /// Adds it to the end of a file, as the summaries of CI services are written.
@@ -38,14 +39,20 @@ fn text(runs: &[Run]) -> String {
         text += &notes(run);
     }
     for run in runs {
-        let lost: Vec<_> = run.result.application.lost().collect();
+        let causes = run.result.application.causes.iter();
+        let lost: Vec<_> = causes
+            .filter(|it| it.result != RequestResult::Retried)
+            .collect();
         if lost.is_empty() {
             continue;
         }
-        text += &format!("\nFailed requests under {}:\n\n", run.name);
+        text += &format!("\nErrors and stale reads under {}:\n\n", run.name);
         for it in lost.iter().take(REFUSALS_MAX) {
-            let (operation, region, codes) = (it.operation, &it.region, it.codes());
-            let line = format!("{operation} in {region}: {codes}; {}", it.cause);
+            let line = format!(
+                "{}. {}",
+                it.title(),
+                it.lines().collect::<Vec<_>>().join(" ")
+            );
             text += &format!("- {}\n", with_code(&line));
         }
         if let Some(more) = lost.len().checked_sub(REFUSALS_MAX + 1) {
@@ -68,7 +75,7 @@ fn notes(run: &Run) -> String {
         None => format!(
             "- {}, affected attempts (retries included): {}\n",
             markdown_code(&it.fault),
-            it.affected_calls
+            it.counts.affected_attempts
         ),
     });
     let causes = run.result.no_calls_causes().iter();

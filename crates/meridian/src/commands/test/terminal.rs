@@ -1,9 +1,7 @@
 //! The result of `meridian test` on the terminal: the application first, then Meridian, then the line
 //! that repeats the run.
 
-use std::collections::BTreeMap;
-
-use meridian_analysis::Refusal;
+use meridian_analysis::{CauseSummary, RequestResult};
 use meridian_harness::Status;
 
 use crate::commands::test::run::Run;
@@ -11,8 +9,8 @@ use crate::console::{Console, bad, bold, counted, dim, good};
 use crate::table::Table;
 use crate::verdict::{Checks, violated};
 
-/// Kinds of refusals that are told on the terminal, at most.
-const REFUSALS_MAX: usize = 8;
+/// Causes that the terminal lists for each result, at most.
+const CAUSES_MAX: usize = 8;
 
 /// Tells of one run.
 pub fn show(console: Console, run: &Run, verbose: bool) {
@@ -39,28 +37,7 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
             console.say(format!("  - {cause}"));
         }
     }
-    let mut kinds: BTreeMap<_, Vec<&Refusal>> = BTreeMap::new();
-    for it in application.lost() {
-        let kind = (&it.region, it.operation, it.codes());
-        kinds.entry(kind).or_default().push(it);
-    }
-    for ((region, operation, code), refusals) in kinds.iter().take(REFUSALS_MAX) {
-        let times = match refusals.len() {
-            1 => String::new(),
-            more => format!(", {more} times"),
-        };
-        console.say(format!(
-            "  {} {operation} in {region}: {code}{times}",
-            bad("✗")
-        ));
-        console.say(format!("      {}", refusals[0].cause));
-    }
-    if kinds.len() > REFUSALS_MAX {
-        console.say(format!(
-            "  and {} more; --report DIR lists them all",
-            kinds.len() - REFUSALS_MAX
-        ));
-    }
+    show_causes(console, &application.causes);
     for it in result.expectations().filter(|it| it.failure.is_some()) {
         let why = it.failure.as_deref().unwrap_or_default();
         console.say(format!("  {} {}: {why}", bad("✗"), it.name));
@@ -81,7 +58,10 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
         console.say(format!("      {}; {}", it.risk, it.instead));
     }
     for fault in result.faults.iter().filter(|it| it.warning.is_none()) {
-        let (fault, attempts) = (&fault.fault, counted(fault.affected_calls, "attempt"));
+        let (fault, attempts) = (
+            &fault.fault,
+            counted(fault.counts.affected_attempts, "attempt"),
+        );
         console.say(format!(
             "the fault `{fault}` affected {attempts} (each SDK retry of a request is an attempt)"
         ));
@@ -97,6 +77,26 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
     }
     console.say(dim(&format!("random seed: {}", run.random_seed)));
     console.say(dim(&format!("again: {}", run.again)));
+}
+
+fn show_causes(console: Console, causes: &[CauseSummary]) {
+    for group in causes.chunk_by(|one, other| one.result == other.result) {
+        let mark = match group[0].result {
+            RequestResult::Failed => bad("✗"),
+            RequestResult::OldData => bold("!"),
+            RequestResult::Resolved | RequestResult::Handled => dim("·"),
+            RequestResult::Retried => continue,
+        };
+        for cause in group.iter().take(CAUSES_MAX) {
+            console.say(format!("  {mark} {}", cause.title()));
+            cause
+                .lines()
+                .for_each(|it| console.say(format!("      {it}")));
+        }
+        if let Some(more @ 1..) = group.len().checked_sub(CAUSES_MAX) {
+            console.say(format!("  and {more} more; --report DIR lists them all"));
+        }
+    }
 }
 
 /// The profile or scenario, and the faults that started.

@@ -4,7 +4,7 @@ use meridian_input::{ValueError, duration, number};
 use prost_reflect::{EnumDescriptor, FieldDescriptor, Kind};
 use serde_json::Value;
 
-pub(super) fn kebab(name: &str) -> String {
+pub fn kebab(name: &str) -> String {
     name.replace('_', "-")
 }
 
@@ -43,7 +43,7 @@ fn variant(all: &EnumDescriptor, text: &str) -> Result<Value, ValueError> {
 
 #[cfg(test)]
 mod tests {
-    use crate::commands::chaos::fault_step;
+    use crate::fault_syntax::ShortFault;
 
     #[test]
     fn a_wrong_value_is_named_with_what_is_accepted() {
@@ -55,7 +55,7 @@ mod tests {
             ("lose a --first 1.5", ["--first", "whole number"]),
             ("stretch a soon", ["PHASE", "creating"]),
         ] {
-            let error = fault_step(fault).unwrap_err();
+            let error = ShortFault::parse(fault).unwrap_err();
             assert!(words.iter().all(|it| error.contains(it)), "{error}");
         }
     }
@@ -69,7 +69,7 @@ mod tests {
             // Here the second duration is an argument of its own.
             "delay a b --max 1s 20ms",
         ] {
-            assert!(fault_step(fault).is_ok(), "{fault}");
+            assert!(ShortFault::parse(fault).is_ok(), "{fault}");
         }
     }
 }

@@ -6,22 +6,21 @@ use std::sync::LazyLock;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command, FromArgMatches, Subcommand};
-use meridian_harness::FaultStep;
+use meridian_proto::FaultKind;
 use meridian_proto::proto_json::from_json;
 use meridian_proto::v1::Fault;
-use meridian_proto::{FILE_DESCRIPTOR_SET, FaultKind};
-use prost_reflect::{DescriptorPool, FieldDescriptor, FileDescriptor, Kind, MessageDescriptor};
+use prost_reflect::{FieldDescriptor, FileDescriptor, Kind, MessageDescriptor};
 use serde_json::{Map, Value, json};
 
 use super::synonyms;
-use super::values::{self, kebab};
+pub use super::values::kebab;
+use super::values::{self};
 
 /// The words without a name: one or two for the place, then what the effect cannot do without.
 const WORDS: [&str; 3] = ["WHERE", "WHAT", "MORE"];
 
 static FAULT: LazyLock<MessageDescriptor> = LazyLock::new(|| {
-    let pool = DescriptorPool::decode(FILE_DESCRIPTOR_SET).expect("compiled with the program");
-    let fault = pool.get_message_by_name("meridian.v1.Fault");
+    let fault = crate::proto_fields::descriptor("Fault");
     fault.expect("the schema has faults")
 });
 
@@ -65,27 +64,36 @@ impl FromArgMatches for FaultCommand {
     }
 }
 
-/// Parses the value of `--fault`.
-pub fn fault_step(text: &str) -> Result<FaultStep, String> {
-    FaultStep::parse(text, |words| {
-        let command = Command::new("fault").subcommand_required(true);
-        let command = FaultCommand::augment_subcommands(command);
-        let matches = command.try_get_matches_from(["fault"].iter().chain(words));
-        let read = matches.and_then(|matches| FaultCommand::from_arg_matches(&matches));
-        read.map(|it| it.0).map_err(|error| {
-            if let Some((name, fault)) = synonyms::suggestion(&error) {
-                return format!("unknown fault `{name}`; use '{fault}'");
-            }
-            let text = error.to_string();
-            let cause = text.lines().take_while(|line| !line.is_empty());
-            let cause = cause.map(str::trim).collect::<Vec<_>>().join(" ");
-            cause.trim_start_matches("error: ").to_owned()
-        })
+/// Parses the arguments of a `meridian chaos` command.
+pub(super) fn parse(words: &[&str]) -> Result<Fault, String> {
+    let command = Command::new("fault").subcommand_required(true);
+    let command = FaultCommand::augment_subcommands(command);
+    let matches = command.try_get_matches_from(["fault"].iter().chain(words));
+    let read = matches.and_then(|matches| FaultCommand::from_arg_matches(&matches));
+    read.map(|it| it.0).map_err(|error| {
+        if let Some((name, fault)) = synonyms::suggestion(&error) {
+            return format!("unknown fault `{name}`; use '{fault}'");
+        }
+        let text = error.to_string();
+        let cause = text.lines().take_while(|line| !line.is_empty());
+        let cause = cause.map(str::trim).collect::<Vec<_>>().join(" ");
+        cause.trim_start_matches("error: ").to_owned()
     })
 }
 
+/// The heading under which the help lists an effect.
+pub fn help_group(effect: &FieldDescriptor) -> &'static str {
+    if is_at(effect, "link") || kinds(effect).any(|it| it.one_by_one) {
+        "Network and request fault commands"
+    } else if is_at(effect, "node") {
+        "Node fault commands"
+    } else {
+        "Key fault commands"
+    }
+}
+
 /// The effects that a running cluster knows.
-pub(super) fn effects() -> impl Iterator<Item = FieldDescriptor> {
+pub fn effects() -> impl Iterator<Item = FieldDescriptor> {
     let effects = FAULT.oneofs().find(|oneof| oneof.name() == "effect");
     let effects = effects.expect("a fault has an effect");
     let known = |effect: &FieldDescriptor| kinds(effect).any(|kind| !kind.simulated);
@@ -93,7 +101,7 @@ pub(super) fn effects() -> impl Iterator<Item = FieldDescriptor> {
     all.into_iter()
 }
 
-pub(super) fn kinds(effect: &FieldDescriptor) -> impl Iterator<Item = &'static FaultKind> {
+pub fn kinds(effect: &FieldDescriptor) -> impl Iterator<Item = &'static FaultKind> {
     let name = effect.name().to_owned();
     FaultKind::ALL
         .iter()
@@ -105,7 +113,7 @@ fn is_at(effect: &FieldDescriptor, place: &str) -> bool {
 }
 
 /// The fields of an effect: those it cannot do without, and the others.
-pub(super) fn fields(effect: &FieldDescriptor) -> (Vec<FieldDescriptor>, Vec<FieldDescriptor>) {
+pub fn fields(effect: &FieldDescriptor) -> (Vec<FieldDescriptor>, Vec<FieldDescriptor>) {
     let Kind::Message(message) = effect.kind() else {
         return (Vec::new(), Vec::new());
     };
@@ -116,14 +124,14 @@ pub(super) fn fields(effect: &FieldDescriptor) -> (Vec<FieldDescriptor>, Vec<Fie
 }
 
 /// The first sentence of the effect's description.
-pub(super) fn about(effect: &FieldDescriptor) -> String {
+pub fn about(effect: &FieldDescriptor) -> String {
     let text = comment(effect.parent_message().parent_file(), effect.path());
     let first = text.split(". ").next().unwrap_or_default();
     first.trim_end_matches('.').to_owned()
 }
 
 /// A line for each kind of target.
-pub(super) fn usages(effect: &FieldDescriptor) -> Vec<String> {
+pub fn usages(effect: &FieldDescriptor) -> Vec<String> {
     let (name, needed) = (kebab(effect.name()), fields(effect).0);
     let values: String = needed
         .iter()
@@ -199,7 +207,12 @@ fn command_of(effect: &FieldDescriptor) -> Command {
             .arg(option(
                 "operation",
                 "NAME",
-                "Affect only this operation, such as CreateKey",
+                "Affect only this operation, such as CreateKey or AssumeRole",
+            ))
+            .arg(option(
+                "service",
+                "NAME",
+                "Affect requests to kms, sts or iam [default: that of --operation, or kms]",
             ))
             .arg(option(
                 "account",
@@ -252,7 +265,7 @@ fn command_of(effect: &FieldDescriptor) -> Command {
         ))
 }
 
-pub(super) fn flag_name(field: &FieldDescriptor) -> String {
+pub fn flag_name(field: &FieldDescriptor) -> String {
     kebab(field.name().trim_end_matches("_ms"))
 }
 
@@ -277,7 +290,7 @@ fn flag(field: &FieldDescriptor) -> Arg {
     arg.value_parser(PossibleValuesParser::new(it.values().map(value)))
 }
 
-pub(super) fn value_name(field: &FieldDescriptor) -> String {
+pub fn value_name(field: &FieldDescriptor) -> String {
     match field.name().ends_with("_ms") {
         true => "DURATION".into(),
         false => field.name().to_uppercase(),
@@ -327,7 +340,7 @@ fn read(effect: &FieldDescriptor, matches: &ArgMatches) -> Result<Map<String, Va
         [region] if is_at(effect, "calls") => {
             let (operation, key) = (given("operation"), given("key"));
             let account = given("account");
-            let calls = json!({"region": region, "operation": operation, "key_id": key, "account": account});
+            let calls = json!({"region": region, "operation": operation, "key_id": key, "account": account, "service": given("service")});
             ("calls", calls)
         }
         [region] if is_at(effect, "keys") => {
@@ -356,7 +369,7 @@ fn read(effect: &FieldDescriptor, matches: &ArgMatches) -> Result<Map<String, Va
 }
 
 /// What the schema says above a definition.
-pub(super) fn comment(file: FileDescriptor, path: &[i32]) -> String {
+pub fn comment(file: FileDescriptor, path: &[i32]) -> String {
     let info = file.file_descriptor_proto().source_code_info.iter();
     let mut places = info.flat_map(|info| &info.location);
     let found = places.find(|place| place.path == path);

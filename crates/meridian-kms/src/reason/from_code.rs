@@ -1,26 +1,22 @@
 //! The reason of a failed request for which the region gave none: it follows from the error code.
 
-use meridian_kms::{Reason, ReasonKind};
+use super::{Reason, ReasonKind};
 
-use crate::auth::authenticator::UNKNOWN_REGION;
-
-pub(crate) fn default_reason(code: &str, region: Option<&str>, message: Option<&str>) -> Reason {
-    use ReasonKind::{
-        Credentials, InvalidRequest, KeyMaterial, KeyState, NotFound, Other, Policy, Unavailable,
-    };
-    let region = region.unwrap_or("the region");
-    let message = message.filter(|it| !it.is_empty());
-    let from_message = || message.map_or_else(|| format!("AWS returns {code} here."), Into::into);
-    let (kind, text) = match code.strip_suffix("Exception").unwrap_or(code) {
+impl Reason {
+    pub fn from_code(code: &str, message: Option<&str>) -> Reason {
+        use ReasonKind::{
+            Credentials, InvalidRequest, KeyMaterial, KeyState, NotFound, Other, Policy,
+            Unavailable,
+        };
+        let message = message.filter(|it| !it.is_empty());
+        let from_message =
+            || message.map_or_else(|| format!("AWS returns {code} here."), Into::into);
+        let (kind, text) = match code.strip_suffix("Exception").unwrap_or(code) {
         "Cancelled" => (
             Other,
             "The client closed the connection before the response, usually after its timeout. The \
              request may have taken effect."
                 .into(),
-        ),
-        _ if message == Some(UNKNOWN_REGION) => (
-            InvalidRequest,
-            format!("The request is signed for {region}, which this endpoint does not serve."),
         ),
         "UnknownOperation" => (
             InvalidRequest,
@@ -41,20 +37,6 @@ pub(crate) fn default_reason(code: &str, region: Option<&str>, message: Option<&
         "ExpiredToken" | "IncompleteSignature" | "InvalidSignature" | "SignatureDoesNotMatch" => {
             (Credentials, from_message())
         }
-        "NotFound" if message.is_some_and(|it| it.starts_with("Alias ")) => (
-            NotFound,
-            format!(
-                "The caller's account has no such alias in {region}. Aliases are not replicated: \
-                 create one in each region."
-            ),
-        ),
-        "NotFound" if message.is_some_and(|it| it.starts_with("Key '")) => (
-            NotFound,
-            format!(
-                "The caller's account has no such key in {region}. Check the region and the \
-                 account; a multi-Region key exists only where it was replicated."
-            ),
-        ),
         "KMSInvalidSignature" => (
             InvalidRequest,
             "The signature does not match this message, key and signing algorithm.".into(),
@@ -85,5 +67,6 @@ pub(crate) fn default_reason(code: &str, region: Option<&str>, message: Option<&
         name if name.ends_with("NotFound") || name == "NoSuchEntity" => (NotFound, from_message()),
         _ => (InvalidRequest, from_message()),
     };
-    Reason::new(kind, text)
+        Reason::new(kind, text)
+    }
 }

@@ -286,3 +286,11 @@ def test_a_node_that_holds_up_replication_is_named_instead_of_a_short_delay(clus
     ):
         next(steps)
     assert last_explanation(cluster)["faults"] == ["disk"]
+
+
+def test_an_invalid_request_is_counted_and_explained():
+    source = 'kms("ListKeys"); kms("ListKeys", Limit=5000); raise SystemExit(1)'
+    application = result_of(*program(source), code=1)["application"]
+    assert (application["answered"], application["requests"]) == (1, 2)
+    [cause] = application["causes"]
+    assert "less than or equal to 1000" in cause["explanations"][0]["text"]

@@ -37,6 +37,9 @@ pub trait Kms: Send + Sync + 'static {
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<Response, CallError>>;
 
+    /// Explains and records a request that fails before it reaches a node, such as an invalid one.
+    fn rejected(&self, _: &Caller, _: &Request, _: &CallError, _: &OutcomeSlot) {}
+
     /// The region's time in milliseconds since the Unix epoch; none if the region is elsewhere.
     fn now_ms(&self) -> Option<i64> {
         None

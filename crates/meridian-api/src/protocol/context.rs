@@ -37,7 +37,11 @@ impl ApiContext {
         observation.set_request(kms, &caller, public);
         let response = match self.validator.check(region, caller.account, public) {
             Ok(()) => kms.call(caller, request, observation.slot.clone()),
-            Err(error) => ready(Err(error.into())).boxed(),
+            Err(error) => {
+                let error = error.into();
+                kms.rejected(&caller, public, &error, &observation.slot);
+                ready(Err(error)).boxed()
+            }
         };
         async move {
             let response = response.await?;

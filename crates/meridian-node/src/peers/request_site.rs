@@ -38,7 +38,7 @@ impl RequestSite {
         }
     }
 
-    /// Explains a request that found no node running.
+    /// Explains a request that has reached no node.
     pub fn explain_unserved(&self, operation: &str, end: RequestEnd<'_>) -> RequestOutcome {
         self.explain(
             &self.trace(operation),

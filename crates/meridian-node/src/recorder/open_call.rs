@@ -296,12 +296,12 @@ fn oldest_view(node: &RaftNode) -> Option<u64> {
 }
 
 impl Recorder {
-    /// A client calls a region of which no node runs.
-    pub fn nobody_answers(
+    /// A request fails before it reaches a node.
+    pub fn unserved(
         &self,
         region: &RegionName,
-        caller: &Caller,
-        request: &Request,
+        (caller, request): (&Caller, &Request),
+        error: &CallError,
         outcome: &RequestOutcome,
     ) {
         let mut state = self.state();
@@ -325,7 +325,7 @@ impl Recorder {
         state.journal.write(&HistoryEvent::Fail {
             at_ms,
             call,
-            code: CallError::NoLeader.cause().into(),
+            code: error.cause().into(),
             by_fault: false,
             sound: false,
         });

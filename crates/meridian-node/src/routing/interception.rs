@@ -138,6 +138,16 @@ impl Kms for InterceptedRegion {
         })
     }
 
+    fn rejected(
+        &self,
+        caller: &Caller,
+        request: &Request,
+        error: &CallError,
+        outcome: &OutcomeSlot,
+    ) {
+        self.region.rejected(caller, request, error, outcome);
+    }
+
     fn now_ms(&self) -> Option<i64> {
         self.region.now_ms()
     }

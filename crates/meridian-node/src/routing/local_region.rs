@@ -5,7 +5,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
-use meridian_chaos::explain::RequestOutcome;
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::WatchKeySetRequest;
@@ -116,25 +115,18 @@ impl LocalRegion {
     ) -> BoxFuture<'static, Result<Response, CallError>> {
         match picked {
             None => {
-                let explained = self.explain_down(request.operation().name());
-                if let Some(recorder) = self.generation.get().recorder {
-                    recorder.nobody_answers(&self.site.region, &caller, &request, &explained);
-                }
-                outcome.set(explained);
+                self.rejected(&caller, &request, &CallError::NoLeader, &outcome);
                 Box::pin(async { Err(CallError::NoLeader) })
             }
             Some(kms) => kms.begin_with(caller, request, injection, outcome),
         }
     }
 
-    fn explain_down(&self, operation: &str) -> RequestOutcome {
-        self.site
-            .explain_unserved(operation, CallError::NoLeader.request_end())
-    }
-
     /// Explains and records a request to STS or IAM, or a stream, that finds no node running.
     fn report_down(&self, operation: &str, caller: &Caller, outcome: &OutcomeSlot) {
-        let explained = self.explain_down(operation);
+        let explained = self
+            .site
+            .explain_unserved(operation, CallError::NoLeader.request_end());
         if let Some(recorder) = self
             .generation
             .get()
@@ -219,6 +211,22 @@ impl Kms for LocalRegion {
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(self.query_with(caller, request, Injection::default(), outcome))
+    }
+
+    fn rejected(
+        &self,
+        caller: &Caller,
+        request: &Request,
+        error: &CallError,
+        outcome: &OutcomeSlot,
+    ) {
+        let explained = self
+            .site
+            .explain_unserved(request.operation().name(), error.request_end());
+        if let Some(recorder) = self.generation.get().recorder {
+            recorder.unserved(&self.site.region, (caller, request), error, &explained);
+        }
+        outcome.set(explained);
     }
 
     fn now_ms(&self) -> Option<i64> {

@@ -241,3 +241,39 @@ def test_many_random_seeds_name_a_run_that_fails_again(files):
 @pytest.mark.parametrize("flags", [(), ("--listen=0",), ("--simulate", "--trace")])
 def test_many_random_seeds_ignore_no_flag(files, flags):
     assert meridian("scenario", "run", *files([{"say": "a"}]), "--seeds=2", *flags).returncode == 2
+
+
+@both
+def test_a_region_that_a_check_names_needs_the_alias_itself(files, flags):
+    steps = [
+        call("delete_alias", EU, alias="alias/pay"),
+        holds("alias/pay", EU, absent=True),
+        holds("alias/pay", converged=True, within="10s"),
+        holds("alias/pay", EU),
+    ]
+    result = run(*files(steps, keys=[PAY]), *flags)
+    assert [it["met"] for it in result["steps"]] == [True, True, True, False]
+    assert result["steps"][-1]["actual"] == {EU: "no such alias"}
+
+
+@both
+def test_an_old_scenario_does_not_see_the_aliases_of_other_accounts(files, flags):
+    step = call("describe", key="alias/pay", expect={"error": "NotFoundException"})
+    assert run(*files([step], [SEEDED], version=1), *flags)["met"]
+
+
+@both
+def test_a_fault_on_an_alias_takes_the_key_of_its_region_and_the_default_account(files, flags):
+    keys = [{"name": it, "region": it, "aliases": ["alias/x"]} for it in (US, EU)]
+    steps = [
+        {"fault": f"refuse {US} ThrottlingException --key alias/x --account 000000000000"},
+        call("describe", key="alias/x", expect={"error": "ThrottlingException"}),
+        {"heal": "all"},
+    ]
+    assert run(*files(steps, keys=keys), *flags)["met"]
+
+
+@both
+def test_show_includes_the_regions_of_a_seeded_key(files, flags):
+    arguments = files([{"show": "pay"}], [PAY | {"replicas": ["us-west-2"]}])
+    assert "us-west-2: replica, Enabled" in meridian("scenario", "run", *arguments, *flags).stdout

@@ -261,7 +261,9 @@ impl<'a> Timeline<'a> {
             && let Some(seed) = &clusters.members().await[0].seed
         {
             self.keys.add_regions_of(seed);
-            self.context.state.add_seed(seed.clone())?;
+            self.context
+                .state
+                .add_seed(seed.clone(), self.plan.scenario.version)?;
         }
         Ok(())
     }

@@ -26,6 +26,8 @@ pub struct Bindings {
     by_id: BTreeMap<KeyId, KeyRef>,
     /// The aliases that steps have assigned.
     aliases: BTreeMap<String, KeyRef>,
+    /// Those of them that have named more than one key.
+    ambiguous_aliases: BTreeSet<String>,
     material_numbers: BTreeMap<MaterialId, u64>,
     material_ids: BTreeMap<(KeyRef, u64), MaterialId>,
     seeded: Option<Arc<SeededKeys>>,
@@ -48,8 +50,13 @@ impl Bindings {
     /// Keeps what an answer defines, and gives what it says.
     pub fn answered(&mut self, call: &Call, response: &Response) -> Answer {
         let key = call.key().and_then(|name| self.key(name));
-        if let Some((alias, key)) = call.assigned_alias().zip(key) {
-            self.aliases.insert(alias.to_owned(), key);
+        if let Some((alias, key)) = call.assigned_alias().zip(key)
+            && self
+                .aliases
+                .insert(alias.to_owned(), key)
+                .is_some_and(|it| it != key)
+        {
+            self.ambiguous_aliases.insert(alias.to_owned());
         }
         if let Call::Initial(key, _) = call {
             self.owners.extend(key.owner());
@@ -93,7 +100,11 @@ impl Bindings {
             Some(At::Keys(keys)) => &mut keys.key_id,
             _ => return fault,
         };
-        if let Some(key) = key_id.as_deref().and_then(|name| self.key(name)) {
+        // The fault's region resolves an ambiguous alias.
+        let name = key_id
+            .as_deref()
+            .filter(|it| !self.ambiguous_aliases.contains(KeyName::of(it).name));
+        if let Some(key) = name.and_then(|name| self.key(name)) {
             *key_id = Some(key.id.to_string());
         }
         fault

@@ -60,12 +60,13 @@ impl Condition {
     pub fn holds(&self, view: &View) -> bool {
         let nowhere = BTreeMap::new();
         let everywhere = view.keys.get(&self.key).unwrap_or(&nowhere);
+        let named = |region: &String| everywhere.get(region).filter(|it| !it.lacks_alias);
         if self.absent {
-            return !self.regions.iter().any(|it| everywhere.contains_key(it));
+            return self.regions.iter().all(|it| named(it).is_none());
         }
         let here: Option<Vec<&KeyView>> = match self.regions.as_slice() {
             [] => Some(everywhere.values().collect()),
-            some => some.iter().map(|it| everywhere.get(it)).collect(),
+            some => some.iter().map(named).collect(),
         };
         let Some(here) = here.filter(|here| !here.is_empty()) else {
             return false;
@@ -110,6 +111,9 @@ impl Condition {
     }
 
     fn actual_of(&self, key: &KeyView) -> String {
+        if key.lacks_alias && !self.regions.is_empty() {
+            return "no such alias".into();
+        }
         let mut parts = vec![format!("key_state {}", key.key_state)];
         if self.primary.is_some() || self.converged.is_some() {
             parts.push(format!("primary {}", key.primary));

@@ -57,6 +57,7 @@ pub use call::Call;
 pub use condition::Condition;
 pub use expectation::Expectation;
 pub use key_rules::{check_alias, key_variable};
+pub use key_version::VERSION_WITH_SHARED_KEYS;
 pub use limit::{Limit, LimitKind};
 pub use nth_call::{CallCounter, NthCall};
 pub use numbers::Numbers;

@@ -39,6 +39,8 @@ pub struct KeyView {
     pub rotating: bool,
     /// A change of primary is under way.
     pub moving: bool,
+    /// The scenario names the key by an alias that only other regions have.
+    pub lacks_alias: bool,
 }
 
 /// One region's view of one material.
@@ -78,6 +80,7 @@ impl KeyView {
             materials: materials.collect(),
             rotating: state.rotation.is_some(),
             moving: state.handing_over_to.is_some(),
+            lacks_alias: false,
         })
     }
 
@@ -93,7 +96,11 @@ impl View {
     pub fn show(&self, key: &str, regions: &[String]) -> String {
         let everywhere = self.keys.get(key);
         let mut text = String::new();
-        for region in regions {
+        let others = everywhere
+            .into_iter()
+            .flat_map(BTreeMap::keys)
+            .filter(|it| !regions.contains(it));
+        for region in regions.iter().chain(others) {
             let Some(key) = everywhere.and_then(|it| it.get(region)) else {
                 text += &format!("{region}: no key\n");
                 continue;

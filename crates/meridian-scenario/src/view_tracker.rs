@@ -132,7 +132,8 @@ impl ViewTracker {
             .find_map(|it| it.resolve(text, bindings));
         let mut by_region = BTreeMap::new();
         for (name, region) in &self.regions {
-            let Some(key) = region.resolve(text, bindings).or(anywhere) else {
+            let here = region.resolve(text, bindings);
+            let Some(key) = here.or(anywhere) else {
                 continue;
             };
             self.names
@@ -141,6 +142,7 @@ impl ViewTracker {
                 .insert(KeyName::of(text).name.to_owned());
             let state = region.state.key_set_state(&key);
             if let Some(mut seen) = KeyView::of(&state, |id| bindings.number_of(id)) {
+                seen.lacks_alias = here.is_none();
                 seen.members.retain(|it| self.regions.contains_key(it));
                 by_region.insert(name.clone(), seen);
                 bindings.add_key(None, key);

@@ -23,6 +23,8 @@ const PATIENCE_MS: i64 = 10_000;
 #[derive(Default)]
 pub(crate) struct Stage {
     pub(crate) bindings: Bindings,
+    /// Who calls if a step's key has no owner in a file. Default: the simulator's client.
+    pub(crate) default_account: Option<meridian_kms::AccountId>,
     /// Calls that have not ended.
     pub(crate) acts: BTreeMap<u64, Act>,
     /// What has ended and not been told to the performance.
@@ -93,7 +95,11 @@ impl World {
         let key = call.key().and_then(|name| self.key_named(region, name));
         let mut planned = PlannedCall {
             key: key.filter(|_| call.creates().is_none()),
-            by: self.stage.bindings.owner(call, self.names[region].as_str()),
+            by: self
+                .stage
+                .bindings
+                .owner(call, self.names[region].as_str())
+                .or(self.stage.default_account),
             words: call.about(),
             reserved: true,
             ..PlannedCall::new(self.stage.bindings.request(call)?)

@@ -79,13 +79,13 @@ impl RunState {
     }
 
     /// Lets steps name the keys of a seed file.
-    pub(crate) fn add_seed(&self, seed: Arc<Seed>) -> anyhow::Result<()> {
+    pub(crate) fn add_seed(&self, seed: Arc<Seed>, scenario_version: u32) -> anyhow::Result<()> {
         let directory = seed.directory()?;
         let is_principal =
             env_var(&["AWS_ACCESS_KEY_ID"]).is_some_and(|id| directory.access_key(&id).is_some());
         let mut inner = self.inner();
         inner.keeps_caller = is_principal || seed.authorization == Authorization::Enforced;
-        inner.bindings.add_seed(seed);
+        inner.bindings.add_seed(seed, scenario_version);
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 
 use super::Bindings;
 use crate::key_name::KeyName;
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::seed::{Seed, SeededKey};
 
 /// A seed, with the positions of its keys.
@@ -17,6 +18,8 @@ pub(super) struct SeededKeys {
     by_reference: BTreeMap<KeyRef, usize>,
     /// Keys in different regions or accounts can have the same alias.
     by_alias: BTreeMap<String, Vec<usize>>,
+    /// In older scenarios, an alias without an ARN is in the caller's own account.
+    aliases_cross_accounts: bool,
 }
 
 impl SeededKeys {
@@ -27,7 +30,9 @@ impl SeededKeys {
             .get(alias.name)?
             .iter()
             .map(|index| &self.seed.keys[*index]);
-        let keys = keys.filter(|key| alias.account.is_none() || alias.account == key.owner());
+        let own = (!self.aliases_cross_accounts).then_some(self.seed.default_account);
+        let account = alias.account.or(own);
+        let keys = keys.filter(|key| account.is_none() || account == key.owner());
         let rank = |key: &&SeededKey| {
             let is_elsewhere = key.regions().all(|it| it.as_str() != region);
             (is_elsewhere, key.owner() != Some(self.seed.default_account))
@@ -38,7 +43,7 @@ impl SeededKeys {
 
 impl Bindings {
     /// Lets steps name the keys of this seed.
-    pub fn add_seed(&mut self, seed: Arc<Seed>) {
+    pub fn add_seed(&mut self, seed: Arc<Seed>, scenario_version: u32) {
         let mut by_reference = BTreeMap::new();
         let mut by_alias = BTreeMap::<_, Vec<_>>::new();
         for (index, key) in seed.keys.iter().enumerate() {
@@ -63,6 +68,7 @@ impl Bindings {
             seed,
             by_reference,
             by_alias,
+            aliases_cross_accounts: scenario_version >= VERSION_WITH_SHARED_KEYS,
         }));
     }
 

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use meridian_judge::History;
 use meridian_scenario::seed::{Seed, SeededKey};
 use meridian_scenario::view_tracker::ViewTracker;
-use meridian_scenario::{Action, Ending, Performance, Scenario, ScenarioResult};
+use meridian_scenario::{
+    Action, Ending, Performance, Scenario, ScenarioResult, VERSION_WITH_SHARED_KEYS,
+};
 
 use super::drawn::{self, PerformanceRecord};
 use super::fit::{self, Refusal};
@@ -78,7 +80,10 @@ fn once(scenario: &Scenario, wanted: &RunOptions) -> Result<Performed, Refusal> 
                 what,
             })?;
         }
-        world.stage.bindings.add_seed(seed_file.clone());
+        world
+            .stage
+            .bindings
+            .add_seed(seed_file.clone(), scenario.version);
     }
     let performance = world.play(scenario.clone());
     let began_ms = performance.zero_ms().unwrap_or_default();
@@ -133,6 +138,9 @@ fn world(scenario: &Scenario, seed: u64, wanted: &RunOptions) -> World {
     clients.heal_at_last = false;
     clients.use_iam = false;
     let mut world = World::of(seed, names, clients, wanted.trace);
+    // Older scenarios may name the account of the simulator's own clients.
+    let is_as_live = wanted.seed_file.is_some() || scenario.version >= VERSION_WITH_SHARED_KEYS;
+    world.stage.default_account = is_as_live.then(meridian_kms::AccountId::default);
     for row in &mut world.distance_ms {
         row.fill(DISTANCE_MS);
     }

@@ -152,7 +152,7 @@ pub async fn run(
         false => {
             // The estimate knows no seeded keys.
             if options.seed_file.is_none() && scenario.drawn.is_none() {
-                announce(console, scenario, line);
+                announce(console, scenario);
             }
             live(console, scenario, args).await?
         }
@@ -323,14 +323,14 @@ async fn live(
 }
 
 /// Says how long a run in real time takes, and how to avoid the wait.
-fn announce(console: Console, scenario: &Scenario, line: &str) {
+fn announce(console: Console, scenario: &Scenario) {
     // Simulating a workload can take long, and the simulator cannot run an application.
     if console.is_json() || scenario.needs_application() || scenario.workload.is_some() {
         return;
     }
     if let Some(duration) = duration(scenario).filter(|it| it.as_secs() >= 2) {
         console.say(format!(
-            "this takes about {} in real time; for an immediate result: meridian {line} --simulate",
+            "this takes about {} in real time; add --simulate for an immediate result",
             span::in_seconds(duration)
         ));
     }

@@ -267,3 +267,11 @@ fn blank_lines_are_skipped_and_counted() {
         assert!(error.contains(expected), "{error}");
     }
 }
+
+#[test]
+fn outcomes_are_read_and_written_as_version_4() {
+    let golden = include_str!("golden/history_v4.jsonl");
+    let history = History::read(golden).unwrap();
+    assert_eq!(history.write(), golden);
+    assert!(history.judge().violation.is_none());
+}

@@ -145,7 +145,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::trace::TraceBuilder;
+    use crate::trace::builder::TraceBuilder;
 
     /// Which of these attempts a fault at the first one affects. Each is a region's first two
     /// letters, an operation and an invocation ID.

@@ -199,15 +199,6 @@ def move_during_rotation(cluster):
     keys.at(US).update_primary_region(KeyId=keys.key_id, PrimaryRegion=EU)
 
 
-@case("material_not_replicated", "delay (1h)")
-def long_and_short_delay(cluster):
-    keys, material = KeySet(cluster, US, EU), new_material()
-    yield TO_EU | {"delay": HOUR}
-    with cluster.fault(**TO_EU, delay={"by_ms": 1}):
-        keys.import_new(material)
-        keys.import_existing(EU, material)
-
-
 @case("other_region_unreachable", f"Region {EU} could not be reached")
 def unreachable_new_primary(cluster):
     keys = KeySet(cluster, US, EU)

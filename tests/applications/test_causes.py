@@ -288,6 +288,22 @@ def test_a_node_that_holds_up_replication_is_named_instead_of_a_short_delay(clus
     assert last_explanation(cluster)["faults"] == ["disk"]
 
 
+def test_a_long_delay_is_named_instead_of_a_short_one(tmp_path):
+    # Not the shared cluster: a delayed message blocks its link until the sender's timeout.
+    with started(Cluster(tmp_path, (US, EU), 1)) as cluster:
+        steps = cause_cases.early_import(cluster)
+        next(steps)
+        with (
+            cluster.fault(id="long", **cause_cases.TO_EU, delay=HOUR),
+            cluster.fault(**cause_cases.TO_EU, delay={"by_ms": 1}),
+            pytest.raises(ClientError),
+        ):
+            next(steps)
+        found = last_explanation(cluster)
+        assert (found["cause"], found["certainty"]) == ("material_not_replicated", "certain")
+        assert found["faults"] == ["long"] and "delay (1h)" in found["text"]
+
+
 def test_an_invalid_request_is_counted_and_explained():
     source = 'kms("ListKeys"); kms("ListKeys", Limit=5000); raise SystemExit(1)'
     application = result_of(*program(source), code=1)["application"]

@@ -239,7 +239,7 @@ fn a_replay_in_real_time_says_how_long_it_takes_and_what_it_waits_for() {
     );
     for part in [
         "takes about 5m",
-        "meridian replay half-imported-set --simulate",
+        "in real time; add --simulate for an immediate result",
         "✓ europe-imports: ",
     ] {
         assert!(steps.contains(part), "{steps}");

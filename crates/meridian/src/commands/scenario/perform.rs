@@ -46,7 +46,7 @@ pub struct PerformArgs {
     /// Simulate this many runs, each with the next random seed; requires --simulate
     ///
     /// Prints the command that repeats the first run that fails.
-    #[arg(long, value_name = "K", value_parser = whole(1..=1_000_000))]
+    #[arg(long, value_name = "K", value_parser = whole(1..=1_000_000_u64))]
     #[arg(requires = "simulate", conflicts_with_all = ClusterArgs::live_only())]
     #[arg(conflicts_with_all = ["real_aws", "trace", "history", "report"])]
     seeds: Option<u64>,

@@ -142,4 +142,7 @@ class Processes:
     def close(self) -> None:
         for node in self._nodes:
             node.kill()
+            # pytest shows this for a test that has failed.
+            if (node.files / "log").exists():
+                print(f"--- log of {node.name}\n{node.log}")
         self._ports.close()

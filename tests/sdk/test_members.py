@@ -149,6 +149,18 @@ def test_a_node_with_another_secret_gets_no_data_and_no_vote(processes, setting,
     eventually(lambda: one.members(US), addresses(one, two, three))
 
 
+@pytest.mark.slow
+def test_a_node_that_has_moved_is_not_reported_as_down(processes):
+    one, two = processes.nodes(US, 1, 2)
+    [eu] = processes.nodes(EU, 1)
+    bootstrap(one, two, eu)
+    one.kill()
+    two.kill()
+    two.peer_address = f"127.0.0.1:{processes.free_port()}"
+    two.configure([one, two, eu]).start()
+    assert "only 1 of 2 are up: start node 1\n" in refusal(eu, "update", two.name, two.peer_address)
+
+
 def test_other_regions_follow_a_region_to_new_nodes_despite_outdated_files(processes):
     one, two = processes.nodes(US, 1, 2)
     [eu] = processes.nodes(EU, 1)

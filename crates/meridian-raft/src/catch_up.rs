@@ -48,6 +48,9 @@ pub(crate) struct CatchUp {
     /// Whether this node may have known more in an earlier life, and has yet to meet its group.
     fresh: AtomicBool,
     progress: Mutex<CatchUpState>,
+    /// Held while the node falls behind or catches up. Messages are handled concurrently, and
+    /// `progress`, the disk and openraft's election switch must see those changes in one order.
+    transition: tokio::sync::Mutex<()>,
 }
 
 /// How far a node has caught up.
@@ -90,6 +93,7 @@ impl CatchUp {
                 true => CatchUpState::Asking,
                 false => CatchUpState::Level,
             }),
+            transition: tokio::sync::Mutex::default(),
             writer,
         }
     }
@@ -169,13 +173,18 @@ impl CatchUp {
     }
 
     async fn fall_behind_if(&self, raft: &Raft, history: bool) -> io::Result<()> {
-        if history && self.fall_behind() {
+        if !history || !self.fresh.load(Ordering::Acquire) {
+            return Ok(());
+        }
+        let transition = self.transition.lock().await;
+        if self.fall_behind() {
+            raft.runtime_config().elect(false);
+            self.write_down(true).await?;
+            drop(transition);
             tracing::warn!(
                 node = self.node_id,
                 "this node has an empty Raft log: it will not vote until it has caught up"
             );
-            raft.runtime_config().elect(false);
-            self.write_down(true).await?;
         }
         Ok(())
     }
@@ -204,11 +213,17 @@ impl CatchUp {
             // Elected by those who know.
             self.fresh.store(false, Ordering::Release);
         }
-        let CatchUpState::Filling(standpoint) = *self.progress() else {
-            return Ok(());
+        let is_filled = || match (*self.progress(), metrics.local_committed) {
+            (CatchUpState::Filling(position), Some(committed)) => {
+                metrics.vote.committed && position.is_reached(committed)
+            }
+            _ => false,
         };
-        let is_filled = |committed| standpoint.is_reached(committed);
-        if metrics.vote.committed && metrics.local_committed.is_some_and(is_filled) {
+        if !is_filled() {
+            return Ok(());
+        }
+        let _transition = self.transition.lock().await;
+        if is_filled() {
             // Queued after the entries themselves, so it cannot be durable before they are.
             self.write_down(false).await?;
             *self.progress() = CatchUpState::Level;

@@ -8,7 +8,11 @@
 
 mod cluster;
 
+use std::sync::Arc;
+
 use meridian_raft::{GroupConfig, MembershipError};
+use tokio::sync::Barrier;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 
 use crate::cluster::{Cluster, PATIENCE};
 
@@ -103,4 +107,58 @@ async fn members_and_addresses_outlast_the_log_that_held_them() {
     assert_eq!((members.index, members.voters), (index, [1, 2].into()));
     assert_eq!(members.addresses, [(2, "there".to_owned())].into());
     cluster.stop_all().await;
+}
+
+/// Blocks the thread that warns of an empty log, as a slow log file or the scheduler can.
+struct BlockAtWarning(Arc<Barrier>);
+
+impl<S: tracing::Subscriber> Layer<S> for BlockAtWarning {
+    fn on_event(&self, event: &tracing::Event<'_>, _: Context<'_, S>) {
+        let about = event.metadata();
+        if about.target().ends_with("catch_up") && *about.level() == tracing::Level::WARN {
+            tokio::task::block_in_place(|| futures::executor::block_on(self.0.wait()));
+        }
+    }
+}
+
+#[test]
+fn a_new_member_is_elected_after_a_restart_even_if_its_first_message_finished_last() {
+    let barrier = Arc::new(Barrier::new(2));
+    let subscriber = Arc::new(tracing_subscriber::registry().with(BlockAtWarning(barrier.clone())));
+    let _on_this_thread = tracing::subscriber::set_default(subscriber.clone());
+    let subscribe = move || std::mem::forget(tracing::subscriber::set_default(subscriber.clone()));
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    let runtime = runtime.enable_all().on_thread_start(subscribe);
+    runtime.build().unwrap().block_on(async {
+        let mut cluster = Cluster::on_disk(1);
+        cluster.detach_handlers();
+        cluster.start_all().await;
+        cluster.propose("x").await;
+        let mut config = cluster.config(2);
+        config.members.insert(2);
+        config.joins = true;
+        cluster.start_with(config.clone()).await;
+        let added = cluster.nodes[&1].add_member(2, "there".into()).await;
+        tokio::time::timeout(PATIENCE, barrier.wait())
+            .await
+            .unwrap();
+        added.unwrap();
+        let remove_the_founder = async {
+            loop {
+                let leader = cluster.leader_of(&[1, 2]).await;
+                if cluster.nodes[&leader].remove_member(1).await.is_ok() {
+                    return;
+                }
+            }
+        };
+        tokio::time::timeout(PATIENCE, remove_the_founder)
+            .await
+            .unwrap();
+        cluster.stop(1).await;
+        cluster.stop(2).await;
+
+        cluster.start_with(config).await;
+        assert_eq!(cluster.leader_of(&[2]).await, 2);
+        cluster.stop(2).await;
+    });
 }

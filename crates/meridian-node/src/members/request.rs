@@ -8,9 +8,10 @@ use meridian_proto::node::v1::members_client::MembersClient;
 use meridian_proto::node::v1::{ChangeMemberRequest, ChangeMemberResponse};
 use meridian_raft::NodeId;
 use tokio::time::Instant;
+use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-use crate::members::survey::survey_region;
+use crate::members::survey::{describe_with, survey_region};
 use crate::peers::directory::Directory;
 use crate::peers::network::never_sent;
 use crate::topology::members::{RegionMembers, Source};
@@ -70,15 +71,24 @@ pub async fn request_change(
     }
     Err(Status::unavailable(match interrupted {
         Some(status) => format!("{}; run the command again", status.message()),
-        None => no_leader(directory, region).await,
+        None => no_leader(directory, region, moved.map(|it| (id, it))).await,
     }))
 }
 
-async fn no_leader(directory: &Directory, region: &RegionName) -> String {
+async fn no_leader(
+    directory: &Directory,
+    region: &RegionName,
+    moved: Option<(NodeId, Channel)>,
+) -> String {
+    // The survey asks a node that has moved at its old address.
+    let mut up_elsewhere = None;
+    if let Some((id, channel)) = moved {
+        up_elsewhere = describe_with(MembersClient::new(channel)).await.map(|_| id);
+    }
     let (mut up, mut down) = (0, Vec::new());
     if let Some(addresses) = directory.all().iter().find(|it| it.region == *region) {
         for node in survey_region(directory, addresses).await.voters {
-            match node.is_up() {
+            match node.is_up() || up_elsewhere == Some(node.id) {
                 true => up += 1,
                 false => down.push(format!("node {}", node.id)),
             }

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use futures::future::{join, join_all};
 use meridian_kms::RegionName;
+use meridian_proto::node::v1::members_client::MembersClient;
 use meridian_proto::node::v1::{DescribeRequest, DescribeResponse, NodeProblem, StatusResponse};
 use meridian_raft::{NodeId, ROUND_TRIP_MAX};
 use meridian_serving::time_limits;
+use tonic::transport::Channel;
 
 use crate::peers::directory::Directory;
 use crate::peers::node_problem::{self, NOT_A_MEMBER};
@@ -154,7 +156,10 @@ fn refused(directory: &Directory, node: &NodeName) -> Option<NodeProblem> {
 }
 
 pub async fn describe(directory: &Directory, node: &NodeAddress) -> Option<DescribeResponse> {
-    let mut client = directory.members_client(&node.peer_address).ok()?;
+    describe_with(directory.members_client(&node.peer_address).ok()?).await
+}
+
+pub async fn describe_with(mut client: MembersClient<Channel>) -> Option<DescribeResponse> {
     let asked = tokio::time::timeout(ANSWER_WITHIN, client.describe(DescribeRequest {}));
     Some(asked.await.ok()?.ok()?.into_inner())
 }

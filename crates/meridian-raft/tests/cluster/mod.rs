@@ -82,6 +82,8 @@ pub struct Router(Arc<Mutex<Wires>>);
 
 #[derive(Default)]
 struct Wires {
+    /// A handler outlives the timeout of its caller, as in another process.
+    detached: bool,
     nodes: BTreeMap<NodeId, TapeGroup>,
     cut: BTreeSet<(NodeId, NodeId)>,
     /// Nodes that know only the kinds of messages of release 909de28.
@@ -111,7 +113,7 @@ impl Transport for Link {
         target: NodeId,
         kind: u32,
         payload: Bytes,
-        _timeout: Duration,
+        timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, TransportError>> {
         Box::pin(async move {
             let refused = |error: HandleError| TransportError::Refused(error.to_string());
@@ -121,11 +123,18 @@ impl Transport for Link {
                     "unknown kind {kind}"
                 ))));
             }
-            let answer = self
-                .target(target)?
-                .handle(kind, payload)
-                .await
-                .map_err(refused)?;
+            let node = self.target(target)?;
+            let handle = async move { node.handle(kind, payload).await };
+            let detached = self.router.0.lock().unwrap().detached;
+            let answer = match detached {
+                true => tokio::time::timeout(timeout, tokio::spawn(handle))
+                    .await
+                    .ok()
+                    .and_then(Result::ok)
+                    .ok_or(TransportError::Timeout)?,
+                false => handle.await,
+            };
+            let answer = answer.map_err(refused)?;
             // The way back may have been cut meanwhile.
             self.target(target)?;
             let mut wires = self.router.0.lock().unwrap();
@@ -216,6 +225,11 @@ impl Cluster {
     #[allow(dead_code, reason = "only the tests of members use it")]
     pub fn set_old_release(&self, nodes: &[NodeId]) {
         self.router.0.lock().unwrap().old_release = nodes.iter().copied().collect();
+    }
+
+    #[allow(dead_code, reason = "only the tests of members use it")]
+    pub fn detach_handlers(&self) {
+        self.router.0.lock().unwrap().detached = true;
     }
 
     pub async fn start_all(&mut self) {

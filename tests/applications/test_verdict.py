@@ -27,7 +27,9 @@ WITH_SIGHUP = (sys.executable, "-c", RESTORE)
 
 def test_a_run_without_a_call_tests_nothing(tmp_path):
     outputs = ("--report", tmp_path, "--summary", tmp_path / "summary.md")
-    finished = meridian_test("--fault", "crash us-east-1 at Decrypt", *outputs, "--", "true")
+    finished = meridian_test(
+        "--fault", "crash us-east-1 at Decrypt", *outputs, "--", "true", cwd=tmp_path
+    )
     assert finished.returncode == 2, finished.stderr
     assert "survives" not in finished.stderr
     for text in (finished.stderr, (tmp_path / "summary.md").read_text()):

@@ -1,6 +1,7 @@
 //! The application under test: its environment, its process, and the proxy for AWS's own hosts.
 
 pub mod aws_proxy;
+pub mod launchers;
 pub mod trust;
 
 mod aws_config;
@@ -9,6 +10,7 @@ pub(crate) mod env;
 pub(crate) mod env_var;
 pub(crate) mod isolate;
 mod process;
+pub(crate) mod project_file;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,6 +34,10 @@ pub struct AppOptions {
     pub regions: Vec<String>,
     /// Reset the cluster between the tests of a pytest run.
     pub isolate_tests: bool,
+    /// The secret access key of the test credentials, if it is not `test`.
+    pub test_secret: Option<String>,
+    /// Keep the key of every request, for a `SeedDraft`.
+    pub records_keys: bool,
     /// A run without any call may pass.
     pub allow_no_calls: bool,
     pub output: Output,

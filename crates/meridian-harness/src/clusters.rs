@@ -203,7 +203,7 @@ impl Launcher {
 
         let mut env = match self.app.real_aws {
             true => AppEnv::with_real_aws(&endpoint),
-            false => AppEnv::isolated(&endpoint, &directory)?,
+            false => AppEnv::isolated(&endpoint, &directory, self.app.test_secret.as_deref())?,
         };
         if let Some(seed) = &seed {
             env.add_seeded_keys(seed);

@@ -8,6 +8,8 @@ use meridian_scenario::StepRecord;
 pub enum Event<'a> {
     /// The shared cluster is ready at this endpoint.
     ClusterStarted(&'a str),
+    /// Something that the user must know before the command starts.
+    Warning(&'a str),
     StepEnded(&'a StepRecord),
     /// The proxy refused a connection to this host of AWS.
     AwsHostRefused(&'a str),

@@ -1,5 +1,7 @@
 //! The result of a run. Terminal, JSON, JUnit, Markdown and the report only display it.
 
+use std::collections::BTreeSet;
+
 use anyhow::Context;
 use meridian_analysis::{Application, Case};
 use meridian_judge::{History, Verdict};
@@ -10,15 +12,7 @@ use crate::app::Exit;
 use crate::fault_results::FaultResult;
 use crate::histories::Histories;
 use crate::trace::Trace;
-
-/// Why an application may have made no call.
-const NO_CALLS_CAUSES: [&str; 5] = [
-    "the command ran no test that uses KMS",
-    "the tests replace KMS with a mock, such as moto's mock_aws",
-    "the code sets its own endpoint, such as LocalStack's; use --listen to serve that address",
-    "the SDK is too old to read AWS_ENDPOINT_URL_KMS; --as-aws redirects it",
-    "the code starts its own cluster; in Python, use Cluster.start() instead of Cluster()",
-];
+use crate::traffic::Traffic;
 
 /// The verdict on the application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -51,6 +45,12 @@ pub struct RunResult {
     pub keys: Vec<(String, String)>,
     /// Empty unless the run had plugins.
     pub trace: Trace,
+    pub(crate) traffic: Traffic,
+    /// The ID and the aliases of every key that existed.
+    pub(crate) key_names: BTreeSet<String>,
+    pub(crate) no_calls_causes: Vec<String>,
+    /// About launchers, flags and requests that reached no region.
+    pub setup_warnings: Vec<String>,
     pub(crate) interrupted: bool,
     pub(crate) allow_no_calls: bool,
     pub(crate) histories: Option<Histories>,
@@ -104,16 +104,14 @@ impl RunResult {
         self.exit?.failure()
     }
 
-    /// The likely causes if the application made no call and had to; otherwise none.
-    pub fn no_calls_causes(&self) -> &'static [&'static str] {
-        match self.lacks_calls() && !self.interrupted {
-            true => &NO_CALLS_CAUSES,
-            false => &[],
-        }
+    /// What was seen instead, if the application made no call and had to.
+    pub fn no_calls_causes(&self) -> &[String] {
+        &self.no_calls_causes
     }
 
     pub fn warnings(&self) -> impl Iterator<Item = &str> {
-        self.faults.iter().filter_map(|it| it.warning.as_deref())
+        let of_faults = self.faults.iter().filter_map(|it| it.warning.as_deref());
+        of_faults.chain(self.setup_warnings.iter().map(String::as_str))
     }
 
     /// The limits, then the steps.
@@ -150,7 +148,7 @@ impl RunResult {
         histories.context("the run recorded no history")?.read()
     }
 
-    fn lacks_calls(&self) -> bool {
+    pub(crate) fn lacks_calls(&self) -> bool {
         self.exit.is_some() && self.application.requests == 0 && !self.allow_no_calls
     }
 }

@@ -13,11 +13,13 @@ use meridian_scenario::outcome::{Driver, Fired};
 use meridian_scenario::{ScenarioResult, StepRecord};
 use tokio::sync::{Mutex, mpsc};
 
-use crate::app::isolate::inject_plugin;
+use crate::app::isolate::{has_loaded, inject_plugin};
+use crate::app::launchers::Launchers;
 use crate::app::{AppEnv, env_var, original_limits};
 use crate::clusters::{Clusters, Launcher, Member};
 use crate::connection::Connection;
 use crate::control::Control;
+use crate::diagnosis::diagnose;
 use crate::error::Interrupted;
 use crate::event::Event;
 use crate::fault_results::FaultEvidence;
@@ -31,6 +33,7 @@ use crate::test_runner::{Plugins, RunnerFiles};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
 use crate::trace::Trace;
 use crate::tracer::Tracer;
+use crate::traffic::{Traffic, TrafficRecorder};
 
 /// How long the regions may take to agree at the end of a scenario.
 const SCENARIO_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -53,7 +56,11 @@ pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Re
             control,
             triggers,
             faults: Arc::default(),
+            launchers: Arc::new(Launchers::of(&plan.command)),
         };
+        for warning in runner.launchers.warnings() {
+            (control.on_event)(Event::Warning(&warning));
+        }
         match &plan.target {
             Target::New(settings) => runner.on_new_cluster(settings, held).await,
             Target::Running(cluster) => runner.on_running_cluster(cluster, held).await,
@@ -68,6 +75,7 @@ struct Runner<'a> {
     control: &'a Control,
     triggers: Arc<CallTriggers>,
     faults: Arc<Mutex<SharedFaults>>,
+    launchers: Arc<Launchers>,
 }
 
 impl Runner<'_> {
@@ -107,8 +115,13 @@ impl Runner<'_> {
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
         let tracer = self.tracer(directory.path()).await?;
+        let traffic = Arc::new(TrafficRecorder::new(self.plan.app.records_keys));
+        let has_command = !self.plan.command.is_empty();
         let start = Clusters::start(Launcher {
-            settings: settings.clone(),
+            settings: ClusterSettings {
+                request_listener: has_command.then(|| traffic.clone() as _),
+                ..settings.clone()
+            },
             scenario: self.plan.scenario.clone(),
             app: self.plan.app.clone(),
             directory: directory.path().to_owned(),
@@ -138,8 +151,17 @@ impl Runner<'_> {
             drop(server);
             let trace = tracer.as_ref().map(|it| it.finish()).unwrap_or_default();
             let requests = self.control.interrupt.count().min(1);
+            let isolate_plugin_loaded = has_loaded(directory.path());
             let judge = self.judge(&clusters, timeline, directory, trace);
-            self.unless_interrupted(requests, judge).await
+            let mut result = self.unless_interrupted(requests, judge).await?;
+            result.traffic = traffic.take();
+            diagnose(
+                &mut result,
+                self.plan,
+                &self.launchers,
+                isolate_plugin_loaded,
+            );
+            Ok(result)
         };
         let judged = judged.await;
         for member in clusters.members().await {
@@ -222,6 +244,7 @@ impl Runner<'_> {
             regions: regions.collect::<anyhow::Result<_>>()?,
             shared: Arc::new(shared),
             env: Arc::new(env),
+            launchers: self.launchers.clone(),
         };
         let timeline = Timeline::new(self.plan, self.control, context, clusters);
         let timeline = timeline.run(held, stalled).await;
@@ -331,6 +354,10 @@ impl Runner<'_> {
             exit: timeline.exit,
             output: timeline.output.clone(),
             application: analysis.application,
+            key_names: analysis.key_names,
+            traffic: Traffic::default(),
+            no_calls_causes: Vec::new(),
+            setup_warnings: Vec::new(),
             interrupted: self.control.interrupt.is_requested(),
             allow_no_calls: self.plan.app.allow_no_calls,
             outcome,

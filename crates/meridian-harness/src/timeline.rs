@@ -233,10 +233,14 @@ impl<'a> Timeline<'a> {
         let (stop, stopped) = oneshot::channel();
         self.stop_app = Some(stop);
         let (command, output) = (self.plan.command.clone(), self.plan.app.output.clone());
-        let (env, tail) = (self.context.app_env(), self.output.clone());
+        let (mut env, tail) = (self.context.app_env(), self.output.clone());
+        let prepared = self.context.launchers.pass_through(&command, &mut env);
         self.app.spawn(async move {
             let stop = async { stopped.await.unwrap_or(Exit::Interrupted) };
-            let exit = run_process(&command, &env, &output, tail.as_ref(), stop);
+            let exit = async {
+                let prepared = prepared?;
+                run_process(&prepared.words, &env, &output, tail.as_ref(), stop).await
+            };
             (id, exit.await)
         });
     }

@@ -37,7 +37,9 @@ pub struct Run {
     pub output: String,
     pub took: Duration,
     /// The likely causes, if it made no call.
-    pub no_calls_causes: &'static [&'static str],
+    pub no_calls_causes: Vec<String>,
+    pub setup_warnings: Vec<String>,
+    pub missing_keys: Option<String>,
 }
 
 impl<'a> Runner<'a> {
@@ -96,7 +98,9 @@ impl<'a> Runner<'a> {
             return Err(advice(why, "this is a bug in Meridian: please report it"));
         }
         Ok(Run {
-            no_calls_causes: result.no_calls_causes(),
+            no_calls_causes: result.no_calls_causes().to_vec(),
+            missing_keys: result.missing_keys_text(),
+            setup_warnings: result.setup_warnings,
             exit: result.exit,
             output: read_output()?,
             took: began.elapsed(),

@@ -112,7 +112,7 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
             None,
         )
         .await?;
-    check_calm(&calm)?;
+    check_calm(&calm, control)?;
     (options.on_event)(Event::CalmRun {
         tests: calm.trace.tests.len(),
         requests: calm.trace.requests.len(),
@@ -159,19 +159,33 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
     })
 }
 
-fn check_calm(calm: &Run) -> anyhow::Result<()> {
-    if let Some(why) = calm.exit.and_then(|it| it.failure()) {
-        let output = last_lines(&calm.output, 15);
-        return Err(anyhow!("the command {why} without any fault:\n{output}"));
+fn check_calm(calm: &Run, control: &Control) -> anyhow::Result<()> {
+    for warning in &calm.setup_warnings {
+        (control.on_event)(meridian_harness::Event::Warning(warning));
     }
-    if !calm.no_calls_causes.is_empty() {
-        let hint = format!(
-            "likely causes:\n  - {}",
-            calm.no_calls_causes.join("\n  - ")
-        );
-        return Err(advice("the command made no KMS call", hint));
-    }
-    Ok(())
+    let error = match calm.exit.and_then(|it| it.failure()) {
+        Some(why) => format!(
+            "the command {why} without any fault:\n{}",
+            last_lines(&calm.output, 15)
+        ),
+        None if calm.no_calls_causes.is_empty() => return Ok(()),
+        None => "the command made no KMS call".to_owned(),
+    };
+    Err(
+        match (&calm.missing_keys, calm.no_calls_causes.as_slice()) {
+            (Some(keys), _) => advice(
+                error,
+                format!(
+                    "{keys}; `meridian test --write-seed-file FILE` writes a seed file for them"
+                ),
+            ),
+            (None, []) => anyhow!(error),
+            (None, causes) => advice(
+                error,
+                format!("what was seen:\n  - {}", causes.join("\n  - ")),
+            ),
+        },
+    )
 }
 
 impl Search<'_> {

@@ -291,7 +291,9 @@ mod tests {
             exit: None,
             output: String::new(),
             took: Duration::ZERO,
-            no_calls_causes: &[],
+            no_calls_causes: Vec::new(),
+            setup_warnings: Vec::new(),
+            missing_keys: None,
         }
     }
 

@@ -43,7 +43,7 @@ mod time;
 mod vec_map;
 
 pub use access::administration::may_administer;
-pub use arn::{AccountId, AliasRef, KeyId, KeyRef, KmsArn, Partition, RegionName};
+pub use arn::{AccountId, AliasName, AliasRef, KeyId, KeyRef, KmsArn, Partition, RegionName};
 pub use audit::service_event::{ServiceEvent, ServiceEventKind, service_events};
 pub use audit::trace::event_id;
 pub use encoding::{FORMAT, FormatError};

@@ -39,13 +39,14 @@ pub use disk::lock::{DataInUse, DataLock};
 pub use faults::injection::Injection;
 pub use http::console::WebConsole;
 pub use http::replays::Replays;
-pub use meridian_api::OtherServices;
+pub use meridian_api::{OtherServices, RequestRecord};
 pub use process::resource_limits::keep_hard_core_limit;
 pub use process::settings::ClusterSettings;
 pub use process::shared::OpenToAnybody;
 pub use process::supervisor::RunningNodes;
 pub use recorder::merge::merge_parts;
 pub use recorder::reading::read_history;
+pub use requests::listener::RequestListener;
 pub use routing::interception::{AfterCall, ArrivingCall, BeforeCall, CallOutcome, Interception};
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,

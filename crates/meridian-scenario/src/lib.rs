@@ -18,6 +18,7 @@ pub mod expectation;
 pub mod fault_syntax;
 pub mod import;
 pub mod key;
+pub mod key_kind;
 pub mod key_name;
 pub mod key_requests;
 pub mod limit;

@@ -26,7 +26,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 pub use account::{AccessKeyText, Account, Organization, Role, RoleSession, Root, User};
-pub use key::{SeededKey, SeededMaterial};
+pub use key::{SeededKey, SeededMaterial, derived_key_id};
 pub use reading::{SeedError, read, read_document};
 pub use secret_text::SecretText;
 

@@ -1,6 +1,7 @@
 //! Prints the progress of a run.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use meridian_escape::{shell, terminal};
@@ -26,6 +27,7 @@ pub fn printer(console: Console, scenario: Option<&str>, steps: Steps) -> OnEven
         (Event::ClusterStarted(url), Some(name)) => console.say(format!("{name} runs at {url}")),
         // An application may write to the terminal next.
         (Event::ClusterStarted(_), None) => activity::suspended(|| {}),
+        (Event::Warning(text), _) => warn_once(text),
         (Event::StepEnded(step), _) => print_step(console, step, steps),
         (Event::AwsHostRefused(host), _) => Console::beside_a_program().say(format!(
             "meridian: blocked a connection to the real AWS host {host}; \
@@ -33,6 +35,15 @@ pub fn printer(console: Console, scenario: Option<&str>, steps: Steps) -> OnEven
             shell(host)
         )),
     })
+}
+
+/// A hunt runs the same command many times.
+pub fn warn_once(text: &str) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
+    if printed.insert(text.to_owned()) {
+        Console::beside_a_program().say(format!("{} {text}", bold("warning:")));
+    }
 }
 
 /// Shows what a run is waiting for. While an application writes to the terminal, its own output

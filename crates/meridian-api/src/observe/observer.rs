@@ -48,6 +48,9 @@ pub trait Observer: Send + Sync {
     ) {
     }
 
+    /// A request for another AWS service has arrived. An unsigned one names no service.
+    fn other_service(&self, _service: Option<&str>) {}
+
     /// Whether the request log wants a request that has just arrived.
     fn samples(&self, _started: Instant) -> bool {
         false

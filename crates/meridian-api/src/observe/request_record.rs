@@ -24,6 +24,17 @@ const TEXT_BYTES_MAX: usize = 2048;
 const CONTEXT_BYTES_MAX: usize = 2048;
 const CONTEXT_PAIRS_MAX: usize = 32;
 
+/// The members that name a key, and those that can hold its algorithm.
+const KEY_MEMBERS: [(&str, &[&str]); 4] = [
+    (
+        "KeyId",
+        &["EncryptionAlgorithm", "SigningAlgorithm", "MacAlgorithm"],
+    ),
+    ("SourceKeyId", &["SourceEncryptionAlgorithm"]),
+    ("DestinationKeyId", &["DestinationEncryptionAlgorithm"]),
+    ("TargetKeyId", &[]),
+];
+
 #[derive(Clone, Debug, Default)]
 pub struct RequestRecord {
     /// The request ID.
@@ -41,6 +52,8 @@ pub struct RequestRecord {
     /// The key as the request named it.
     pub key_id: Option<String>,
     pub key_arn: Option<String>,
+    /// Each key that the request names, with the algorithm that it asks for.
+    pub keys: Vec<(String, Option<String>)>,
     /// For ReEncrypt, that of the source.
     pub encryption_context: BTreeMap<String, String>,
     pub destination_encryption_context: BTreeMap<String, String>,
@@ -81,6 +94,12 @@ impl RequestRecord {
         let named = request.named_keys().next();
         self.key_id = named.or(request.text_member("AliasName")).map(short_name);
         self.key_arn = kms.key_arn(caller, request);
+        let key = |&(member, algorithms): &(&str, &[&str])| {
+            let name = short_name(request.text_member(member)?);
+            let algorithm = algorithms.iter().find_map(|it| request.text_member(it));
+            Some((name, algorithm.map(short_name)))
+        };
+        self.keys = KEY_MEMBERS.iter().filter_map(key).collect();
         let context = |member| match request.member(member) {
             Some(MemberValue::Map(context)) => Some(short_context(context)),
             _ => None,
@@ -119,16 +138,21 @@ impl RequestRecord {
         self.latency_ms = (started.elapsed().as_secs_f64() * 1e6).round() / 1e3;
         if self.has_failed() && self.reason.is_none() {
             let region = self.region.as_deref().unwrap_or("the region");
-            self.reason = Some(match self.message.as_deref() {
-                Some(UNKNOWN_REGION) => Reason::new(
+            self.reason = Some(match self.has_unknown_region() {
+                true => Reason::new(
                     ReasonKind::InvalidRequest,
                     format!(
                         "The request is signed for {region}, which this endpoint does not serve."
                     ),
                 ),
-                message => Reason::from_code(result, message),
+                false => Reason::from_code(result, self.message.as_deref()),
             });
         }
+    }
+
+    /// Whether it was rejected for the region in its signature.
+    pub fn has_unknown_region(&self) -> bool {
+        self.message.as_deref() == Some(UNKNOWN_REGION)
     }
 
     pub fn has_failed(&self) -> bool {

@@ -45,6 +45,10 @@ impl KmsApi {
         self.context.authenticator.is_open()
     }
 
+    pub(crate) fn observe_other_service(&self, service: Option<&str>) {
+        self.observers.observer.other_service(service);
+    }
+
     /// Serves a request, and reports it to the audit log, the request log and the metrics.
     ///
     /// Every request allocates this future, which is fastest below 1 KiB. So it holds the head and

@@ -116,8 +116,7 @@ where
 {
     let error = |code| format!("<Error><Code>{code}</Code><Message>{NOT_SERVED}</Message></Error>");
     let invalid = error("InvalidAction");
-    let s3 = target_service::has_s3_signature_v2(&request).then_some("s3");
-    let service = target_service::signed_service(&request).or(s3);
+    let service = target_service::name(&request);
     let (media_type, text) = match (service, is_form(request.headers())) {
         (Some("s3"), _) => ("text/xml", error("NotImplemented")),
         (Some("ec2"), _) => (

@@ -84,7 +84,11 @@ impl Port {
         B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
         R: 'static,
     {
-        match (target_service::of(&request), &self.others) {
+        let target = target_service::of(&request);
+        if target == TargetService::Other {
+            self.observe_other_service(&request);
+        }
+        match (target, &self.others) {
             (TargetService::Other, None) => other_services::refuse(request).map(sent).boxed(),
             (TargetService::Other, Some(others)) => {
                 let services = others.services.clone();
@@ -98,6 +102,12 @@ impl Port {
             (TargetService::Meridian | TargetService::Unknown, _) => {
                 self.answer_here(request, sent)
             }
+        }
+    }
+
+    fn observe_other_service<B>(&self, request: &Request<B>) {
+        if let Some(api) = &self.api {
+            api.observe_other_service(target_service::name(request));
         }
     }
 
@@ -130,10 +140,11 @@ impl Port {
             let Ok(answer) = others.route_check.oneshot(probe).await;
             (request, answer.status() != StatusCode::NOT_FOUND)
         };
-        match is_ours {
-            true => self.answer_here(request, |it| it).await,
-            false => others.services.answer(request).await,
+        if is_ours {
+            return self.answer_here(request, |it| it).await;
         }
+        self.observe_other_service(&request);
+        others.services.answer(request).await
     }
 
     fn answer_here<B, R>(

@@ -34,6 +34,11 @@ pub(crate) fn of<B>(request: &Request<B>) -> TargetService {
     }
 }
 
+/// The service that a signature of any version is for.
+pub(crate) fn name<B>(request: &Request<B>) -> Option<&str> {
+    signed_service(request).or(has_s3_signature_v2(request).then_some("s3"))
+}
+
 /// The service in the scope of a signature of version 4 or 4a, in the header or in a presigned URL.
 pub(crate) fn signed_service<B>(request: &Request<B>) -> Option<&str> {
     let scope = match authorization(request).split_once("Credential=") {

@@ -30,6 +30,10 @@ def after_import(module: Any) -> None:
         import meridian_botocore
 
         meridian_botocore.skip_backoff(module)
+    elif module.__name__ == "tox.plugin.manager":
+        import meridian_tox
+
+        module.MANAGER.manager.register(meridian_tox)
     elif module.__name__ in GRPC_CHANNELS:
         import meridian_grpc
 
@@ -37,7 +41,13 @@ def after_import(module: Any) -> None:
 
 
 class ImportHook:
-    MODULES = ("_pytest.config", "botocore.handlers", "botocore.endpoint", *GRPC_CHANNELS)
+    MODULES = (
+        "_pytest.config",
+        "botocore.handlers",
+        "botocore.endpoint",
+        "tox.plugin.manager",
+        *GRPC_CHANNELS,
+    )
 
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: Any = None

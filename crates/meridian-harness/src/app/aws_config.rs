@@ -31,7 +31,9 @@ const KEPT: [&str; 17] = [
     "tcp_keepalive",
 ];
 
-const TEST_CREDENTIALS: &str = "aws_access_key_id = test\naws_secret_access_key = test\n";
+fn credential_lines(secret: &str) -> String {
+    format!("aws_access_key_id = test\naws_secret_access_key = {secret}\n")
+}
 
 /// Values by key. A value includes the indented lines below it.
 type Section = BTreeMap<String, String>;
@@ -104,7 +106,7 @@ impl AwsConfig {
     }
 
     /// The config file. A profile without an endpoint gets `endpoint`.
-    pub fn config_file(&self, endpoint: &str) -> String {
+    pub fn config_file(&self, endpoint: &str, secret: &str) -> String {
         let mut text = String::new();
         for (name, section) in &self.profiles {
             text += &match name.as_str() {
@@ -112,7 +114,7 @@ impl AwsConfig {
                 _ if name.contains(' ') => format!("[profile \"{name}\"]\n"),
                 _ => format!("[profile {name}]\n"),
             };
-            text += TEST_CREDENTIALS;
+            text += &credential_lines(secret);
             if !section.contains_key("endpoint_url") {
                 text += &format!("endpoint_url = {endpoint}\n");
             }
@@ -125,8 +127,8 @@ impl AwsConfig {
         text
     }
 
-    pub fn credentials_file(&self) -> String {
-        let profile = |name: &String| format!("[{name}]\n{TEST_CREDENTIALS}");
+    pub fn credentials_file(&self, secret: &str) -> String {
+        let profile = |name: &String| format!("[{name}]\n{}", credential_lines(secret));
         self.profiles.keys().map(profile).collect()
     }
 }
@@ -199,10 +201,13 @@ mod tests {
     #[test]
     fn every_profile_gets_test_credentials_and_keeps_no_other() {
         let config = AwsConfig::parse(CONFIG, CREDENTIALS, None);
-        let (file, credentials) = (config.config_file("E"), config.credentials_file());
+        let (file, credentials) = (
+            config.config_file("E", "test"),
+            config.credentials_file("test"),
+        );
         assert!(!file.contains("secret-") && !file.contains("accelerate"));
         for name in ["default", "prod", "with space", "ci"] {
-            assert!(credentials.contains(&format!("[{name}]\n{TEST_CREDENTIALS}")));
+            assert!(credentials.contains(&format!("[{name}]\n{}", credential_lines("test"))));
         }
         assert!(file.contains("s3 = \n  addressing_style = path\n"));
         assert!(file.ends_with("s3 = \n  endpoint_url = http://127.0.0.1:9000\n"));

@@ -74,8 +74,14 @@ impl AppEnv {
     ///
     /// # Errors
     /// A file cannot be written.
-    pub fn isolated(endpoint: &str, directory: &Path) -> anyhow::Result<AppEnv> {
+    pub fn isolated(
+        endpoint: &str,
+        directory: &Path,
+        secret: Option<&str>,
+    ) -> anyhow::Result<AppEnv> {
         let mut env = AppEnv::with_test_credentials(endpoint);
+        let secret = secret.unwrap_or("test");
+        env.insert("AWS_SECRET_ACCESS_KEY", secret);
         env.unset.extend(CREDENTIAL_VARIABLES);
         env.insert("AWS_EC2_METADATA_DISABLED", "true");
         let config = AwsConfig::of_user();
@@ -85,8 +91,8 @@ impl AppEnv {
             written.with_context(|| format!("writing {}", path.display()))?;
             anyhow::Ok(path.to_string_lossy().into_owned())
         };
-        let credentials = write("credentials", config.credentials_file())?;
-        let config_file = write("config", config.config_file(endpoint))?;
+        let credentials = write("credentials", config.credentials_file(secret))?;
+        let config_file = write("config", config.config_file(endpoint, secret))?;
         env.insert("AWS_CONFIG_FILE", &config_file);
         env.insert("AWS_SHARED_CREDENTIALS_FILE", &credentials);
         // The older SDKs for Java and Python have files of their own.

@@ -6,6 +6,13 @@ use crate::app::{AppEnv, env_var};
 
 const PLUGIN: &str = include_str!("meridian_isolate.py");
 
+/// The plugin creates this file when pytest loads it.
+const LOADED: &str = "isolate-plugin-loaded";
+
+pub fn has_loaded(directory: &Path) -> bool {
+    directory.join(LOADED).exists()
+}
+
 /// Writes the plugin below `directory`, and makes pytest load it. With `lease`, the tests get a
 /// cluster of their own and the shared one is never reset.
 pub fn inject_plugin(env: &mut AppEnv, directory: &Path, lease: bool) -> anyhow::Result<()> {
@@ -18,6 +25,10 @@ pub fn inject_plugin(env: &mut AppEnv, directory: &Path, lease: bool) -> anyhow:
     };
     append("PYTHONPATH", ":", &folder.to_string_lossy());
     append("PYTEST_PLUGINS", ",", "meridian_isolate");
+    env.insert(
+        "MERIDIAN_ISOLATE_LOADED",
+        &directory.join(LOADED).to_string_lossy(),
+    );
     if lease {
         env.insert("MERIDIAN_ISOLATE_LEASE", "1");
     }

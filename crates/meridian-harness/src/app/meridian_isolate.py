@@ -7,6 +7,7 @@ import os
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -37,6 +38,7 @@ def choose_cluster() -> str:
 # Both are set on import, before a conftest.py can create a client or change the environment.
 HARNESS = os.environ["MERIDIAN_HARNESS"]
 CLUSTER = choose_cluster()
+Path(os.environ["MERIDIAN_ISOLATE_LOADED"]).touch()
 
 # A pytest that a test starts must not reset the cluster under that test.
 IS_NESTED = "PYTEST_CURRENT_TEST" in os.environ and "MERIDIAN_ISOLATE_ACTIVE" in os.environ

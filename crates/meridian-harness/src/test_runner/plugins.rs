@@ -50,6 +50,7 @@ const FILES: &[(&str, &str)] = embed![
     "python/meridian_grpc.py",
     "python/meridian_pytest.py",
     "python/meridian_stack.py",
+    "python/meridian_tox.py",
     "python/sitecustomize.py",
     "run-test-binary.sh",
 ];

@@ -13,6 +13,7 @@ use super::call_triggers::TriggeringCall;
 use super::state::RunState;
 use super::{calls, probe, workload};
 use crate::app::AppEnv;
+use crate::app::launchers::Launchers;
 use crate::connection::{Connection, call_as_key_owner};
 use crate::fault_step::TRIGGERING_KEY;
 use crate::shared_faults::SharedFaults;
@@ -26,6 +27,7 @@ pub(crate) struct TaskContext {
     pub shared: Arc<Connection>,
     pub regions: Arc<[Region]>,
     pub env: Arc<AppEnv>,
+    pub launchers: Arc<Launchers>,
 }
 
 impl TaskContext {

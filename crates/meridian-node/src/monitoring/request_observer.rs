@@ -10,6 +10,7 @@ use meridian_kms::Reason;
 use crate::events::event::LiveEvent;
 use crate::events::recent_events::RecentEvents;
 use crate::monitoring::metrics::Metrics;
+use crate::requests::listener::RequestListener;
 use crate::requests::log::RequestLog;
 use crate::routing::all_regions::AllRegions;
 use crate::topology::node_name::node_names;
@@ -18,6 +19,7 @@ pub struct RequestObserver {
     pub metrics: Metrics,
     pub events: Arc<RecentEvents>,
     pub requests: Arc<RequestLog>,
+    pub listener: Option<Arc<dyn RequestListener>>,
     pub regions: Arc<AllRegions>,
 }
 
@@ -82,8 +84,14 @@ impl Observer for RequestObserver {
         }
     }
 
+    fn other_service(&self, service: Option<&str>) {
+        if let Some(listener) = &self.listener {
+            listener.other_service(service);
+        }
+    }
+
     fn samples(&self, started: Instant) -> bool {
-        self.requests.samples(started)
+        self.listener.is_some() || self.requests.samples(started)
     }
 
     fn samples_failure(&self) -> bool {
@@ -91,6 +99,14 @@ impl Observer for RequestObserver {
     }
 
     fn log(&self, mut record: RequestRecord) {
+        if let Some(listener) = &self.listener {
+            listener.finished(&record);
+            let is_sampled = self.requests.samples(Instant::now())
+                || (record.has_failed() && self.requests.samples_failure());
+            if !is_sampled {
+                return;
+            }
+        }
         if let (Some(region), Some(explanation)) = (&record.region, &mut record.explanation)
             && explanation.cause == Cause::RegionUnavailable
             && let Some(nodes) = self.full_volumes(region)

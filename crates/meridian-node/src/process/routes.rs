@@ -124,6 +124,7 @@ impl Process {
                 metrics: self.metrics.clone(),
                 events: self.recent_events.clone(),
                 requests: self.request_log.clone(),
+                listener: self.settings.request_listener.clone(),
                 regions: self.regions.clone(),
             }),
             auditor: self.audit.clone().map(|it| it as _),

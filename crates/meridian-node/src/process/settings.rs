@@ -17,6 +17,7 @@ use crate::config::node_config::{NodeConfig, TlsFiles};
 use crate::config::xks::XksSettings;
 use crate::http::console::WebConsole;
 use crate::http::replays::Replays;
+use crate::requests::listener::RequestListener;
 use crate::serving::wrapping_keys::SpareWrappingKeys;
 use crate::snapshot::Snapshot;
 
@@ -46,6 +47,7 @@ pub struct ClusterSettings {
     pub attestation_root_file: Option<PathBuf>,
     /// The scripts that the program runs once the cluster is ready.
     pub init_scripts: Arc<InitScripts>,
+    pub request_listener: Option<Arc<dyn RequestListener>>,
     pub console: Option<&'static dyn WebConsole>,
     /// The incidents that the console can replay.
     pub replays: Option<Arc<dyn Replays>>,

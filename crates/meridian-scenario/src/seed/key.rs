@@ -18,6 +18,17 @@ use crate::seed::secret_text::SecretText;
 /// A key of a seed file.
 pub type SeededKey = KeyDefinition<SeededMaterial>;
 
+/// The ID that a key of this name has in every cluster.
+pub fn derived_key_id(name: &str, is_multi_region: bool) -> KeyId {
+    let digest = Sha256::digest(name);
+    let parts = [0..4, 4..6, 6..8, 8..10, 10..16].map(|it| hex::encode(&digest[it]));
+    let text = match is_multi_region {
+        true => format!("mrk-{}", parts.concat()),
+        false => parts.join("-"),
+    };
+    text.parse().expect("it has the form of a key ID")
+}
+
 /// Key material: these fields, or a number that stands for 32 fixed bytes, as in a scenario.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, remote = "Self")]
@@ -72,13 +83,10 @@ impl SeededKey {
     /// The given ID, or the one that its name has in every cluster. Stored keys depend on it.
     pub fn id(&self) -> KeyId {
         self.id.unwrap_or_else(|| {
-            let digest = Sha256::digest(self.name.as_deref().unwrap_or_default());
-            let parts = [0..4, 4..6, 6..8, 8..10, 10..16].map(|it| hex::encode(&digest[it]));
-            let text = match self.is_multi_region() {
-                true => format!("mrk-{}", parts.concat()),
-                false => parts.join("-"),
-            };
-            text.parse().expect("it has the form of a key ID")
+            derived_key_id(
+                self.name.as_deref().unwrap_or_default(),
+                self.is_multi_region(),
+            )
         })
     }
 

@@ -19,6 +19,13 @@ pub struct AppArgs {
     #[arg(help_heading = "Application options")]
     #[arg(long)]
     real_aws: bool,
+    /// Secret access key of the test credentials [default: test]
+    ///
+    /// For Ansible, which masks the secret wherever it appears in a result. It is printed, so do not
+    /// use a real one.
+    #[arg(help_heading = "Application options")]
+    #[arg(long, value_name = "TEXT", value_parser = test_secret, conflicts_with = "real_aws")]
+    test_secret: Option<String>,
     /// When to reset the cluster
     #[arg(help_heading = "Application options")]
     #[arg(long, value_enum, value_name = "SCOPE", default_value_t = Isolation::Run)]
@@ -33,11 +40,21 @@ enum Isolation {
     Test,
 }
 
+/// The AWS files have no quoting that all SDKs read.
+fn test_secret(text: &str) -> Result<String, &'static str> {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "/+=._-".contains(it);
+    match !text.is_empty() && text.chars().all(is_allowed) {
+        true => Ok(text.to_owned()),
+        false => Err("expected letters, digits or /+=._-"),
+    }
+}
+
 impl AppArgs {
     pub fn options(&self, cluster: &ClusterArgs) -> AppOptions {
         AppOptions {
             as_aws: self.as_aws,
             real_aws: self.real_aws,
+            test_secret: self.test_secret.clone(),
             regions: cluster.region_names(),
             isolate_tests: self.isolate == Isolation::Test,
             ..AppOptions::default()

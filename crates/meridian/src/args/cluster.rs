@@ -56,7 +56,7 @@ pub struct ClusterArgs {
     /// A seed.yaml of local-kms works too. Existing keys are not changed.
     #[arg(help_heading = "Initial state")]
     #[arg(long, alias = "keys", value_name = "FILE")]
-    seed_file: Option<PathBuf>,
+    pub seed_file: Option<PathBuf>,
     /// Restore a snapshot from `meridian snapshot save`
     ///
     /// The cluster gets the regions of the snapshot. It is in memory unless `up` has an empty
@@ -75,7 +75,7 @@ pub struct ClusterArgs {
     /// moto uses 123456789012.
     #[arg(help_heading = "Initial state")]
     #[arg(long, value_name = "ID", value_parser = account_id)]
-    default_account: Option<AccountId>,
+    pub default_account: Option<AccountId>,
     /// Address or port, if your application has a fixed endpoint [default: a free port]
     #[arg(help_heading = "Network")]
     #[arg(long, value_name = "ADDR", value_parser = listen_address)]

@@ -27,7 +27,7 @@ pub fn run(args: &EnvArgs) -> anyhow::Result<()> {
     let directory = &args.directory;
     let name = directory.display();
     std::fs::create_dir_all(directory).with_context(|| format!("creating {name}"))?;
-    let mut env = AppEnv::isolated(&args.endpoint, directory)?;
+    let mut env = AppEnv::isolated(&args.endpoint, directory, None)?;
     env.set_default_region(&[args.region.to_string()]);
     Console::new(OutputFormat::Json).document(&env.document());
     Ok(())

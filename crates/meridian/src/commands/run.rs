@@ -7,6 +7,7 @@ use anyhow::Context;
 use clap::Args;
 use meridian_client::Cluster;
 use meridian_harness::app::aws_proxy::AwsProxy;
+use meridian_harness::app::launchers::Launchers;
 use meridian_harness::app::{AppEnv, Exit, env_var, spawn};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
@@ -16,7 +17,7 @@ use crate::activity;
 use crate::args::DEFAULT_ENDPOINT;
 use crate::console::Console;
 use crate::failure::EndWith;
-use crate::progress::{Steps, printer};
+use crate::progress::{Steps, printer, warn_once};
 
 const CREDENTIALS: [&str; 3] = [
     "AWS_ACCESS_KEY_ID",
@@ -55,7 +56,13 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
         env.set.insert(name.to_owned(), region.clone());
     }
     env.set.extend(proxy.variables());
-    let (program, arguments) = args.command.split_first().context("the command is empty")?;
+    let launchers = Launchers::of(&args.command);
+    launchers.warnings().iter().for_each(|it| warn_once(it));
+    let prepared = launchers.pass_through(&args.command, &mut env)?;
+    let (program, arguments) = prepared
+        .words
+        .split_first()
+        .context("the command is empty")?;
     let mut command = Command::new(program);
     command.args(arguments);
     // A cluster may know its users, and a host of AWS that is allowed does.

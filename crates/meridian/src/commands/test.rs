@@ -3,6 +3,7 @@
 
 mod json;
 mod run;
+mod seed_file;
 mod summary;
 mod terminal;
 
@@ -80,6 +81,15 @@ pub struct TestArgs {
     cluster: ClusterArgs,
     #[command(flatten)]
     app: AppArgs,
+    /// Write a seed file with the keys and aliases that the command expects
+    ///
+    /// For tests with fixed ARNs. Runs the command without faults until no more keys are missing, and
+    /// then tests it with the new file. That file includes the contents of --seed-file.
+    #[arg(long, value_name = "FILE", conflicts_with = "scenario")]
+    write_seed_file: Option<PathBuf>,
+    /// The flags that --write-seed-file has set, by their long names.
+    #[arg(skip)]
+    implied_flags: Vec<(&'static str, OsString)>,
     /// Pass even if the command makes no KMS request
     #[arg(long)]
     allow_no_calls: bool,
@@ -127,9 +137,21 @@ fn adapt_cluster_flag(flag: Arg) -> Arg {
         .long_help(format!("{help}\n\n{details}"))
 }
 
-pub async fn run(args: TestArgs) -> anyhow::Result<()> {
+pub async fn run(mut args: TestArgs) -> anyhow::Result<()> {
     let interrupt = Interrupt::on_signals()?;
     let console = Console::beside_a_program();
+    if let Some(file) = &args.write_seed_file {
+        let mut suite = seed_file::SuiteArgs {
+            cluster: &mut args.cluster,
+            implied_flags: &mut args.implied_flags,
+            app: &args.app,
+            command: &args.command,
+            time_limit: args.time_limit,
+        };
+        seed_file::write(&mut suite, file, &interrupt)
+            .await
+            .context(CouldNotRun)?;
+    }
     let read = |file: &Path| files::read(file, &args.cluster.seed_settings(), args.time_limit);
     let scenario = args.scenario.as_deref().map(read).transpose();
     let scenario = scenario.context(CouldNotRun)?.map(|(scenario, _)| scenario);
@@ -196,6 +218,7 @@ async fn run_once(
         name,
         command,
         again: args.again(profile),
+        write_seed_file: args.line_to_write_seed_file(profile),
         random_seed: plan.scenario.seed,
         result,
     })
@@ -238,12 +261,27 @@ impl TestArgs {
 
     /// Has every flag that can change the result.
     fn again(&self, profile: Option<Profile>) -> String {
+        self.flags(profile).finish(&self.command)
+    }
+
+    fn line_to_write_seed_file(&self, profile: Option<Profile>) -> Option<String> {
+        let mut line = self.flags(profile);
+        line.option("--write-seed-file", seed_file::unused_name());
+        (self.scenario.is_none() && self.write_seed_file.is_none())
+            .then(|| line.finish(&self.command))
+    }
+
+    fn flags(&self, profile: Option<Profile>) -> CommandLine {
         let mut line = CommandLine::new("meridian test");
         line.option("--scenario", &self.scenario);
         line.option("--profile", profile.map(Profile::name));
-        self.given
-            .add_to::<TestArgs>(&mut line, &["scenario", "profile"]);
-        line.finish(&self.command)
+        let mut except = vec!["scenario", "profile", "write-seed-file"];
+        for (name, value) in &self.implied_flags {
+            line.option(&format!("--{name}"), [value]);
+            except.push(name);
+        }
+        self.given.add_to::<TestArgs>(&mut line, &except);
+        line
     }
 }
 

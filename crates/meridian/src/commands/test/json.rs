@@ -21,6 +21,7 @@ fn run(run: &Run) -> Value {
         "exit_code": result.exit_code(),
         "command_exit_code": result.exit.map(Exit::code),
         "no_calls_causes": result.no_calls_causes(),
+        "missing_keys": result.missing_keys(),
         "faults": result.faults,
         "warnings": result.warnings().collect::<Vec<_>>(),
         "limits": result.limits,

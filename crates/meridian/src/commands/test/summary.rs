@@ -79,13 +79,16 @@ fn notes(run: &Run) -> String {
         ),
     });
     let causes = run.result.no_calls_causes().iter();
-    let causes = causes.map(|it| format!("- {it}\n"));
+    let causes = causes.map(|it| format!("- {}\n", with_code(it)));
+    let warnings = run.result.setup_warnings.iter();
+    let warnings = warnings.map(|it| format!("- {}\n", with_code(it)));
     let section = |title: &str, lines: String| match lines.is_empty() {
         true => lines,
         false => format!("\n{title} under {}:\n\n{lines}", run.name),
     };
     section("Faults", faults.collect())
-        + &section("Likely reasons for no KMS request", causes.collect())
+        + &section("Seen instead of a KMS request", causes.collect())
+        + &section("Warnings", warnings.collect())
 }
 
 /// A line for each habit.

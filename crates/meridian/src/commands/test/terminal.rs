@@ -32,7 +32,7 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
         console.say(format!("{answered} of {requests} succeeded"));
     } else {
         console
-            .say("no request reached the cluster (--allow-no-calls permits that). Likely causes:");
+            .say("no request reached the cluster (--allow-no-calls permits that). What was seen:");
         for cause in result.no_calls_causes() {
             console.say(format!("  - {cause}"));
         }
@@ -68,6 +68,11 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
     }
     for warning in result.warnings() {
         console.say(format!("{} {warning}", bold("warning:")));
+    }
+    if let (Some(keys), Some(line)) = (result.missing_keys_text(), &run.write_seed_file) {
+        console.say(format!(
+            "{keys}\n  if the tests expect them to exist, write a seed file: {line}"
+        ));
     }
     let violation = result.outcome.violation.as_ref();
     Checks::new(&result.outcome.checked, violation).show(console, verbose);

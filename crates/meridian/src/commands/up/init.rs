@@ -61,7 +61,7 @@ pub async fn run_all(
 }
 
 fn environment(cluster: &RunningCluster, directory: &Path) -> anyhow::Result<AppEnv> {
-    let mut env = AppEnv::isolated(&url(reached(cluster.front_door())), directory)?;
+    let mut env = AppEnv::isolated(&url(reached(cluster.front_door())), directory, None)?;
     let regions = cluster.regions().iter().map(|it| it.name.to_string());
     env.set_default_region(&regions.collect::<Vec<_>>());
     if !cluster.is_open() {

@@ -1,0 +1,173 @@
+//! Searches the project for lines that keep KMS requests away from the cluster: a fixed endpoint, an
+//! old SDK or a mock. Such requests never arrive, so the cluster cannot see them.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::{Path, PathBuf};
+
+use meridian_escape::terminal;
+
+use crate::app::project_file;
+
+const ENTRIES_MAX: usize = 20_000;
+const BYTES_MAX: usize = 32 << 20;
+const HINTS_MAX: usize = 4;
+
+const SKIPPED_FOLDERS: [&str; 7] = [
+    "build",
+    "dist",
+    "docs",
+    "node_modules",
+    "site-packages",
+    "target",
+    "vendor",
+];
+const EXTENSIONS: [&str; 24] = [
+    "cjs",
+    "cs",
+    "env",
+    "go",
+    "gradle",
+    "groovy",
+    "ini",
+    "java",
+    "js",
+    "json",
+    "kt",
+    "kts",
+    "mjs",
+    "php",
+    "properties",
+    "py",
+    "rb",
+    "rs",
+    "scala",
+    "toml",
+    "ts",
+    "xml",
+    "yaml",
+    "yml",
+];
+
+/// The default ports of LocalStack and Meridian.
+const EMULATOR_PORTS: [u16; 2] = [4566, 4599];
+const LOOPBACK_HOSTS: [&str; 4] = [
+    "localhost:",
+    "127.0.0.1:",
+    "0.0.0.0:",
+    "localhost.localstack.cloud:",
+];
+
+const PATTERNS: [(&str, Hint); 10] = [
+    (
+        "github.com/aws/aws-sdk-go/service/kms\"",
+        Hint::OldSdk("Go v1"),
+    ),
+    ("com.amazonaws.services.kms", Hint::OldSdk("Java 1.x")),
+    ("aws-sdk/clients/kms", Hint::OldSdk("JavaScript v2")),
+    ("new AWS.KMS(", Hint::OldSdk("JavaScript v2")),
+    ("mockClient(KMS", Hint::Mock),
+    (".mock('@aws-sdk/client-kms'", Hint::Mock),
+    (".mock(\"@aws-sdk/client-kms\"", Hint::Mock),
+    ("mock(KmsClient.class", Hint::Mock),
+    ("LocalStackContainer(", Hint::OwnEmulator),
+    ("ThreadedMotoServer(", Hint::OwnEmulator),
+];
+
+/// The likeliest cause comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Hint {
+    FixedPort(u16),
+    OwnEmulator,
+    OldSdk(&'static str),
+    Mock,
+}
+
+impl Hint {
+    fn in_line(line: &str) -> Option<Hint> {
+        let found = PATTERNS.iter().find(|(text, _)| line.contains(text));
+        found.map(|it| it.1).or_else(|| {
+            let (_, rest) = LOOPBACK_HOSTS.iter().find_map(|it| line.split_once(it))?;
+            let port = rest
+                .split(|it: char| !it.is_ascii_digit())
+                .next()?
+                .parse()
+                .ok()?;
+            let line = line.to_ascii_lowercase();
+            let is_endpoint = ["endpoint", "kms", "url:"]
+                .iter()
+                .any(|it| line.contains(it));
+            (port > 0 && (is_endpoint || EMULATOR_PORTS.contains(&port)))
+                .then_some(Hint::FixedPort(port))
+        })
+    }
+
+    fn text(self) -> String {
+        match self {
+            Hint::FixedPort(port) => format!("has a fixed endpoint; if the tests use it for KMS, add --listen {port}"),
+            Hint::OwnEmulator => "starts an emulator of its own; to test with Meridian, use the URL in AWS_ENDPOINT_URL_KMS instead".into(),
+            Hint::OldSdk(name) => format!("uses the AWS SDK for {name}, which ignores AWS_ENDPOINT_URL_KMS; unless the code sets an endpoint, add --as-aws"),
+            Hint::Mock => "mocks the KMS client, so its tests send no request".into(),
+        }
+    }
+}
+
+/// One line for each hint that the run's flags do not cover, with its first place.
+pub(super) fn hints(root: &Path, port: Option<u16>, as_aws: bool) -> Vec<String> {
+    let mut places = BTreeMap::new();
+    let mut bytes = 0;
+    for path in source_files(root) {
+        let text = project_file::read(&path);
+        bytes += text.len();
+        if bytes > BYTES_MAX {
+            break;
+        }
+        let is_about_kms = ["kms", "Kms", "KMS"].iter().any(|it| text.contains(it));
+        if !is_about_kms
+            && !EMULATOR_PORTS
+                .iter()
+                .any(|it| text.contains(&format!(":{it}")))
+        {
+            continue;
+        }
+        let file = path.strip_prefix(root).unwrap_or(&path).display();
+        for (number, line) in (1_u32..).zip(text.lines()) {
+            if let Some(hint) = Hint::in_line(line) {
+                places
+                    .entry(hint)
+                    .or_insert_with(|| terminal(&format!("{file}:{number}")));
+            }
+        }
+    }
+    places.retain(|hint, _| match hint {
+        Hint::FixedPort(it) => Some(*it) != port,
+        Hint::OldSdk(_) => !as_aws,
+        Hint::OwnEmulator | Hint::Mock => true,
+    });
+    let places = places.iter().take(HINTS_MAX);
+    places
+        .map(|(hint, place)| format!("{place} {}", hint.text()))
+        .collect()
+}
+
+/// Breadth first, without following links.
+fn source_files(root: &Path) -> Vec<PathBuf> {
+    let (mut folders, mut files) = (VecDeque::from([root.to_owned()]), Vec::new());
+    let mut left = ENTRIES_MAX;
+    while let Some(folder) = folders.pop_front() {
+        let entries = folder.read_dir().into_iter().flatten().flatten();
+        let mut entries: Vec<_> = entries.take(left).collect();
+        left -= entries.len();
+        entries.sort_by_key(std::fs::DirEntry::file_name);
+        for entry in entries {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if entry.file_type().is_ok_and(|it| it.is_dir()) {
+                if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
+                    folders.push_back(entry.path());
+                }
+            } else if name.split('.').skip(1).any(|it| EXTENSIONS.contains(&it)) {
+                files.push(entry.path());
+            }
+        }
+    }
+    files
+}

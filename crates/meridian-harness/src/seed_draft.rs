@@ -1,0 +1,128 @@
+//! Infers a seed file from the keys and aliases that a suite uses and never creates.
+//!
+//! One run does not show them all. A test stops at its first missing key, and that request may not
+//! imply the key's spec. So a draft learns from one run after another.
+
+mod text;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use meridian_kms::{AccountId, KeyId, KeyUsage, Operation, RegionName};
+use meridian_scenario::key_kind::Kind;
+use meridian_scenario::seed::derived_key_id;
+
+use crate::result::RunResult;
+use crate::traffic::KeyRequest;
+
+#[derive(Default)]
+pub struct SeedDraft {
+    keys: Vec<DraftKey>,
+}
+
+struct DraftKey {
+    /// A key ID or an alias name.
+    name: String,
+    account: AccountId,
+    /// In the order of their first requests.
+    regions: Vec<RegionName>,
+    callers: BTreeSet<AccountId>,
+    /// What requests have implied, and how many of them.
+    kinds: Vec<(Kind, usize)>,
+    operations: BTreeSet<&'static str>,
+}
+
+impl SeedDraft {
+    pub fn key_count(&self) -> usize {
+        self.keys.len()
+    }
+
+    /// Removes the keys that a run with this draft did not use, such as IDs that a test draws at
+    /// random.
+    pub fn remove_unused(&mut self, run: &RunResult) {
+        let requests = run.traffic.key_requests.iter();
+        let used: BTreeSet<_> = requests.map(|it| it.name.as_str()).collect();
+        self.keys.retain(|it| used.contains(it.name.as_str()));
+    }
+
+    /// Adds the keys that were missing in a run with this draft, and what it shows of the others.
+    pub fn learn(&mut self, run: &RunResult) {
+        let mut indexes = BTreeMap::new();
+        for (index, key) in self.keys.iter().enumerate() {
+            indexes.insert((key.account, key.name.clone()), index);
+            indexes.insert((key.account, key.id().to_string()), index);
+        }
+        for request in run.intended_key_requests() {
+            let name = (request.account(), request.name.clone());
+            if !indexes.contains_key(&name) && run.lacked_key_of(request) {
+                indexes.insert(name.clone(), self.keys.len());
+                self.keys.push(DraftKey::new(request));
+            }
+            if let Some(index) = indexes.get(&name) {
+                self.keys[*index].learn(request);
+            }
+        }
+    }
+}
+
+impl DraftKey {
+    fn new(request: &KeyRequest) -> DraftKey {
+        DraftKey {
+            name: request.name.clone(),
+            account: request.account(),
+            regions: vec![request.region().clone()],
+            callers: BTreeSet::from([request.account()]),
+            kinds: Vec::new(),
+            operations: BTreeSet::new(),
+        }
+    }
+
+    fn learn(&mut self, request: &KeyRequest) {
+        self.callers.insert(request.caller);
+        self.operations.insert(request.operation.name());
+        let region = request.region();
+        let can_replicate = self.given_id().is_none_or(|it| it.is_multi_region())
+            && region.partition() == self.regions[0].partition();
+        if can_replicate && !self.regions.contains(region) {
+            self.regions.push(region.clone());
+        }
+        if let Some(usage) = request.operation.key_usage() {
+            let kind = Kind::of(usage, request.algorithm.as_deref());
+            match self.kinds.iter_mut().find(|it| it.0 == kind) {
+                Some((_, requests)) => *requests += 1,
+                None => self.kinds.push((kind, 1)),
+            }
+        }
+    }
+
+    fn given_id(&self) -> Option<KeyId> {
+        self.name.parse().ok()
+    }
+
+    fn id(&self) -> KeyId {
+        let is_multi_region = self.regions.len() > 1 || self.was_asked(Operation::ReplicateKey);
+        let derived =
+            || derived_key_id(&format!("{}:{}", self.account, self.name), is_multi_region);
+        self.given_id().unwrap_or_else(derived)
+    }
+
+    fn was_asked(&self, operation: Operation) -> bool {
+        self.operations.contains(operation.name())
+    }
+
+    /// None for a key that the suite replicates itself.
+    fn replicas(&self) -> &[RegionName] {
+        match self.was_asked(Operation::ReplicateKey) {
+            true => &[],
+            false => &self.regions[1..],
+        }
+    }
+
+    /// The kind that most requests imply, and of several such the first.
+    fn kind(&self) -> Kind {
+        match self.kinds.iter().rev().max_by_key(|it| it.1) {
+            Some((kind, _)) => *kind,
+            None if self.was_asked(Operation::GetPublicKey) => Kind::of(KeyUsage::SignVerify, None),
+            None => Kind::SYMMETRIC,
+        }
+    }
+}

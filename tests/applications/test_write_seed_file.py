@@ -1,0 +1,103 @@
+"""`--write-seed-file` gives a suite that was written for a real account the keys that it expects."""
+
+import re
+
+import pytest
+import yaml
+
+from cluster import binary
+from harness import CLIENT, meridian_test, program, result_of
+from hunting import PYTEST, Project
+
+UUID = "b3537ef1-d8dc-4780-9f5a-55776cbb2f7f"
+OTHER = "0f1e2d3c-d8dc-4780-9f5a-55776cbb2f7f"
+MRK = "mrk-80bd8ecdcd4342aebd84b7dc9da498a7"
+ENCRYPT = "assert 'KeyId' in kms('Encrypt', KeyId='alias/{}', Plaintext='eA==')\n"
+
+SUITE = f"""{CLIENT}
+REGION = os.environ["AWS_REGION"]
+
+def arn(resource, region="us-west-2", account="111122223333"):
+    return f"arn:aws:kms:{{region}}:{{account}}:{{resource}}"
+
+def call(operation, region=REGION, **request):
+    response = kms(operation, region, **request)
+    assert isinstance(response, dict), response
+    return response
+
+def test_an_operation_that_does_not_cross_accounts():
+    call("GetKeyPolicy", KeyId=arn("key/{UUID}"))
+    call("DescribeKey", KeyId=arn("key/{OTHER}", account="444455556666"))
+
+def test_a_replica():
+    blob = call("Encrypt", KeyId=arn("key/{MRK}"), Plaintext="eA==")["CiphertextBlob"]
+    call("Decrypt", "eu-north-1", KeyId=arn("key/{MRK}", "eu-north-1"), CiphertextBlob=blob)
+
+def test_a_spec_that_only_a_later_request_implies():
+    key = call("DescribeKey", KeyId="alias/signing")["KeyMetadata"]["Arn"]
+    call("Sign", KeyId=key, Message="eA==", SigningAlgorithm="ECDSA_SHA_384")
+
+def test_a_mac():
+    call("GenerateMac", KeyId=arn("alias/mac"), Message="eA==", MacAlgorithm="HMAC_SHA_512")
+
+def test_a_key_that_must_not_exist():
+    assert kms("DescribeKey", REGION, KeyId=arn("alias/absent")) == "NotFoundException"
+"""
+
+
+def test_the_printed_line_makes_a_suite_with_fixed_arns_pass(tmp_path):
+    project = Project.of_files(tmp_path, {"test_it.py": SUITE}, AWS_REGION="us-east-1")
+    first = project.run([binary(), "test", "--", *PYTEST], 1).stderr
+    [line] = re.findall("write a seed file: (.*)", first)
+    second = project.repeat({"again": line}, 0).stderr
+
+    text = (tmp_path / "kms-keys.yaml").read_text()
+    keys = {it.get("aliases", [it["id"]])[0]: it for it in yaml.safe_load(text)["keys"]}
+    assert set(keys) == {UUID, OTHER, MRK, "alias/signing", "alias/mac"}
+    assert keys[UUID] == {"id": UUID, "account": "111122223333", "region": "us-west-2"}
+    assert keys[MRK]["replicas"] == ["eu-north-1"]
+    assert keys["alias/signing"]["spec"] == "ECC_NIST_P384"
+    flags = "--default-account 111122223333 --regions us-west-2 --seed-file kms-keys.yaml"
+    assert flags in text.splitlines()[0]
+    [again] = re.findall("again: (.*)", second)
+    assert flags in again
+    project.repeat({"again": again}, 0)
+
+    assert "already exists" in project.repeat({"again": line}, 2).stderr
+    assert (tmp_path / "kms-keys.yaml").read_text() == text
+
+
+def test_random_ids_and_aliases_that_the_command_creates_are_left_out(tmp_path):
+    source = f"""
+import uuid
+kms("DescribeKey", KeyId=str(uuid.uuid4()))
+kms("DescribeKey", KeyId="alias/own")
+kms("CreateAlias", AliasName="alias/own", TargetKeyId=kms("CreateKey")["KeyMetadata"]["KeyId"])
+{ENCRYPT.format("fixed")}
+raise SystemExit(5)
+"""
+    finished = meridian_test("--write-seed-file=k.yaml", *program(source), cwd=tmp_path)
+    assert finished.returncode == 5, finished.stderr
+    assert finished.stderr.count("looking for missing keys") == 3
+    [key] = yaml.safe_load((tmp_path / "k.yaml").read_text())["keys"]
+    assert key["aliases"] == ["alias/fixed"]
+
+
+@pytest.mark.parametrize("indent", ["", "    "])
+def test_a_given_seed_file_is_included_and_stays_unchanged(tmp_path, indent):
+    key = "- {name: a, region: us-east-1, aliases: [alias/a]}"
+    given = f"# Ours\nkeys:\n  # The first\n{indent}{key}\nversion: 4"
+    (tmp_path / "given.yaml").write_text(given)
+    source = program(ENCRYPT.format("a") + ENCRYPT.format("b"))
+    flags = ("--seed-file=given.yaml",)
+    assert result_of(*flags, *source, cwd=tmp_path, code=1)["missing_keys"] == ["alias/b"]
+    result_of(*flags, "--write-seed-file=new.yaml", *source, cwd=tmp_path)
+    assert (tmp_path / "given.yaml").read_text() == given
+    assert set(given.splitlines()) < set((tmp_path / "new.yaml").read_text().splitlines())
+
+
+def test_nothing_is_written_if_no_key_is_missing(tmp_path):
+    source = program("kms('DescribeKey', KeyId='alias/absent')")
+    finished = meridian_test("--write-seed-file=k.yaml", *source, cwd=tmp_path)
+    assert "--write-seed-file wrote nothing" in finished.stderr
+    assert (finished.returncode, list(tmp_path.iterdir())) == (0, [])

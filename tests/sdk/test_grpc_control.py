@@ -190,6 +190,7 @@ ACTIONS = {
     "ListRequests": "ReadHistory",
     "WatchRequests": "ReadHistory",
     "Reset": "InjectFault",
+    "CreateRoleSession": "CreateRoleSession",
     "ListRegions": None,
     "ListMembers": None,
     "GetConvergence": None,
@@ -218,7 +219,8 @@ def test_each_method_needs_its_permission_and_is_audited(tmp_path):
         assert control("GetHealth").status == "ok"
         for name, needed in ACTIONS.items():
             assert control.outcome(name)[0] == StatusCode.UNAUTHENTICATED, name
-            allowed = StatusCode.INVALID_ARGUMENT if needed == "ChangeMembers" else StatusCode.OK
+            has_arguments = needed in ("ChangeMembers", "CreateRoleSession")
+            allowed = StatusCode.INVALID_ARGUMENT if has_arguments else StatusCode.OK
             for action, credentials in keys.items():
                 expected = allowed if needed in (None, action) else StatusCode.PERMISSION_DENIED
                 assert control.outcome(name, credentials)[0] == expected, (name, action)

@@ -22,6 +22,7 @@ from botocore.credentials import Credentials
 from calls import error_code, refused
 from cluster import CALL_S, US, Cluster, started
 from test_iam import OPEN_ACCOUNT, assume, client, document, keys_of, make_role, policy, trusting
+from web_tokens import AUDIENCE, ISSUER, token
 
 MODELS = {it: botocore.session.get_session().get_service_model(it) for it in ("iam", "sts")}
 ALLOW = document(policy("Allow", "kms:*"))
@@ -178,6 +179,23 @@ def test_every_served_operation_answers_as_its_model_says(ours):
     call("UpdateAssumeRolePolicy", **role, PolicyDocument=trusting())
     role_arn = f"arn:aws:iam::{OPEN_ACCOUNT}:role/model/one"
     call("AssumeRole", RoleArn=role_arn, RoleSessionName="model")
+    created = call(
+        "CreateOpenIDConnectProvider", Url=f"https://{ISSUER}", ClientIDList=["a"], Tags=TAGS
+    )
+    provider = {"OpenIDConnectProviderArn": created["OpenIDConnectProviderArn"]}
+    call("AddClientIDToOpenIDConnectProvider", **provider, ClientID=AUDIENCE)
+    call("RemoveClientIDFromOpenIDConnectProvider", **provider, ClientID="a")
+    call("UpdateOpenIDConnectProviderThumbprint", **provider, ThumbprintList=["a" * 40])
+    call("UntagOpenIDConnectProvider", **provider, TagKeys=["a"])
+    assert call("GetOpenIDConnectProvider", **provider)["Tags"] == TAGS[1:]
+    call("TagOpenIDConnectProvider", **provider, Tags=TAGS)
+    assert call("ListOpenIDConnectProviderTags", **provider)["Tags"] == TAGS
+    [listed] = call("ListOpenIDConnectProviders")["OpenIDConnectProviderList"]
+    trust = trusting({"Federated": listed["Arn"]}, Action="sts:AssumeRoleWithWebIdentity")
+    call("UpdateAssumeRolePolicy", **role, PolicyDocument=trust)
+    session = {"RoleArn": role_arn, "RoleSessionName": "model"}
+    call("AssumeRoleWithWebIdentity", **session, WebIdentityToken=token())
+    call("DeleteOpenIDConnectProvider", **provider)
     call("GetSessionToken")
     call("GetCallerIdentity")
     call("CreatePolicyVersion", **managed, PolicyDocument=ALLOW)

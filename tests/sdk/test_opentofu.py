@@ -69,3 +69,32 @@ def test_keys_are_applied_changed_and_destroyed(cluster, tofu):
     for key_id in key_ids:
         assert key_state(cluster.kms(US), key_id) == "PendingReplicaDeletion"
         assert key_state(cluster.kms(EU), key_id) == "PendingDeletion"
+
+
+OIDC_PROVIDER = """
+variable "team" { type = string }
+provider "aws" { region = "us-east-1" }
+resource "aws_iam_openid_connect_provider" "eks" {
+  url             = "https://oidc.example.test/id/1"
+  client_id_list  = ["sts.amazonaws.com", var.team]
+  thumbprint_list = [sha1(var.team)]
+  tags            = { (var.team) = "owner" }
+}
+data "aws_iam_openid_connect_provider" "eks" {
+  url = "https://${trimprefix(aws_iam_openid_connect_provider.eks.url, "https://")}"
+}
+"""
+
+
+class TestOidcProvider:
+    @pytest.fixture
+    def cluster(self, own_cluster):
+        """After an IAM change, a shared account would reject the made-up principals of other tests."""
+        return own_cluster
+
+    def test_it_is_applied_changed_and_destroyed(self, tofu, tmp_path):
+        (tmp_path / "keys.tf").write_text(OIDC_PROVIDER)
+        assert "1 added" in tofu("apply", "-auto-approve")
+        assert "0 added, 1 changed, 0 destroyed" in tofu("apply", "-auto-approve", team="accounting")
+        tofu("plan", "-detailed-exitcode", team="accounting")
+        assert "1 destroyed" in tofu("destroy", "-auto-approve")

@@ -124,6 +124,7 @@ impl KeySet {
         primary.kms.rotate_key_on_demand(request).await?;
         let request = AdvanceClockRequest {
             seconds: 3,
+            keep_sessions: false,
             region: None,
         };
         ChaosClient::new(channel).advance_clock(request).await?;

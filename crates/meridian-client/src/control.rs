@@ -11,7 +11,7 @@ use meridian_kms::RegionName;
 use meridian_proto::control::{self, ControlOperation, Permission};
 use meridian_proto::v1::{
     AddMemberRequest, GetHealthResponse, ListMembersResponse, MembershipChange, RegionStatus,
-    ResetResponse,
+    ResetResponse, RoleSession,
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -150,6 +150,12 @@ impl Cluster {
     pub async fn save_snapshot(&self) -> anyhow::Result<Zeroizing<Vec<u8>>> {
         let request = ControlRequest::new(control::SAVE_SNAPSHOT, &[]);
         request.bytes(self).await
+    }
+
+    /// Credentials of the role with this name or ARN.
+    pub async fn create_role_session(&self, role: &str) -> anyhow::Result<RoleSession> {
+        let request = ControlRequest::new(control::CREATE_ROLE_SESSION, &[]);
+        request.with_body(&json!({"role": role})).json(self).await
     }
 
     /// The nodes of one region, or of all.

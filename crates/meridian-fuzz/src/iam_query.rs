@@ -31,6 +31,7 @@ pub(crate) fn run(bytes: &[u8]) -> Option<()> {
             authority: Authority::Open,
             known,
             heard: known,
+            issuer_keys: None,
             request: &request,
             vault: &us.vault,
             entropy: &mut SeededEntropy::new(1),

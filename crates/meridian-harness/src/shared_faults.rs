@@ -1,6 +1,7 @@
 //! The profile, the timed faults and the clock of a run. They apply to each of its clusters,
 //! including one that starts or is reset later.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use meridian_chaos::{Effect, Profile};
@@ -18,7 +19,8 @@ pub(crate) struct SharedFaults {
     profile: Option<Profile>,
     /// Each with the time at which it began.
     faults: Vec<(Fault, Instant)>,
-    advanced_seconds: u64,
+    /// By whether sessions were kept.
+    advanced_seconds: BTreeMap<bool, u64>,
 }
 
 impl SharedFaults {
@@ -39,8 +41,8 @@ impl SharedFaults {
     /// Gives a new or reset cluster what the run has set so far.
     pub async fn apply_to(&self, number: usize) -> anyhow::Result<()> {
         let cluster = &self.clusters[number];
-        if self.advanced_seconds > 0 {
-            advance(cluster, self.advanced_seconds).await?;
+        for (keep_sessions, seconds) in &self.advanced_seconds {
+            advance(cluster, *seconds, *keep_sessions).await?;
         }
         if let Some(profile) = self.profile {
             set_profile(cluster, profile).await?;
@@ -95,11 +97,11 @@ impl SharedFaults {
         Ok(())
     }
 
-    pub async fn advance_clock(&mut self, seconds: u64) -> anyhow::Result<()> {
+    pub async fn advance_clock(&mut self, seconds: u64, keep_sessions: bool) -> anyhow::Result<()> {
         for cluster in &self.clusters {
-            advance(cluster, seconds).await?;
+            advance(cluster, seconds, keep_sessions).await?;
         }
-        self.advanced_seconds += seconds;
+        *self.advanced_seconds.entry(keep_sessions).or_default() += seconds;
         Ok(())
     }
 }
@@ -111,9 +113,13 @@ async fn set_profile(cluster: &Connection, profile: Profile) -> anyhow::Result<(
     Ok(())
 }
 
-async fn advance(cluster: &Connection, seconds: u64) -> anyhow::Result<()> {
+async fn advance(cluster: &Connection, seconds: u64, keep_sessions: bool) -> anyhow::Result<()> {
     let region = None;
-    let request = AdvanceClockRequest { seconds, region };
+    let request = AdvanceClockRequest {
+        seconds,
+        region,
+        keep_sessions,
+    };
     cluster.client.advance_clock(request).await?;
     Ok(())
 }

@@ -19,6 +19,8 @@ pub enum PrincipalKind {
     },
     /// A federated user session of the token service.
     FederatedUser,
+    /// The holder of a web identity token, who has the ARN of its OIDC provider.
+    WebIdentity,
     /// An AWS service, such as `s3.amazonaws.com`.
     Service {
         /// The service's name.
@@ -101,6 +103,7 @@ impl Principal {
             PrincipalKind::Root
             | PrincipalKind::User { .. }
             | PrincipalKind::FederatedUser
+            | PrincipalKind::WebIdentity
             | PrincipalKind::Service { .. } => &self.arn,
         }
     }
@@ -122,7 +125,7 @@ impl Principal {
             ("aws:principaltype", PrincipalKind::FederatedUser) => Some("FederatedUser"),
             ("aws:username", PrincipalKind::User { name }) => Some(name),
             ("aws:userid", PrincipalKind::Root) => Some(&self.account),
-            (_, PrincipalKind::Service { .. }) => None,
+            (_, PrincipalKind::Service { .. } | PrincipalKind::WebIdentity) => None,
             ("aws:principalarn", _) => Some(self.policy_arn()),
             ("aws:principalaccount" | "kms:calleraccount", _) => Some(&self.account),
             _ => None,

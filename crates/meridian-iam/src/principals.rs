@@ -29,7 +29,9 @@ pub(crate) enum Named {
     /// A user, a role or one session of it, whatever has its name now.
     UniqueId(String),
     Service(String),
-    /// An identity provider or a canonical user, whom KMS never sees.
+    /// An identity provider.
+    Federated(String),
+    /// A canonical user, whom KMS never sees.
     Elsewhere,
 }
 
@@ -116,7 +118,8 @@ impl Named {
             },
             "Service" if is_service(&name) => Ok(Named::Service(name)),
             "Service" => Err(PolicyError::InvalidPrincipals),
-            "Federated" | "CanonicalUser" => Ok(Named::Elsewhere),
+            "Federated" => Ok(Named::Federated(name)),
+            "CanonicalUser" => Ok(Named::Elsewhere),
             _ => Err(PolicyError::syntax(format!(
                 "unknown principal type {kind}"
             ))),
@@ -127,6 +130,8 @@ impl Named {
         let principal = facts.query.principal;
         let directly = match (self, &principal.kind) {
             (Named::Everyone, _) => true,
+            (Named::Federated(arn), PrincipalKind::WebIdentity) => *arn == principal.arn,
+            (Named::Federated(_), _) | (_, PrincipalKind::WebIdentity) => false,
             (Named::Account(_), PrincipalKind::Service { .. }) | (Named::Elsewhere, _) => false,
             (Named::Account(account), kind) if *account == principal.account => {
                 return match kind {
@@ -167,6 +172,7 @@ fn names_of(facts: &EvaluationInput<'_>) -> Vec<Vec<Named>> {
     };
     match &principal.kind {
         PrincipalKind::Root => vec![account],
+        PrincipalKind::WebIdentity => vec![vec![Named::Federated(principal.arn.clone())]],
         PrincipalKind::User { .. } | PrincipalKind::FederatedUser => {
             vec![identity(&principal.arn, &id), account]
         }

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 /// The version that everything else is written in.
 pub const FORMAT: u8 = 1;
 
-/// The version of what releases up to 0.2.0 do not know: the steps of seeding, and accounts with
-/// revoked access keys of the seed file.
+/// The version of what releases up to 0.2.0 do not know: the steps of seeding, clock advances that
+/// keep sessions, and accounts with OIDC providers or revoked access keys of the seed file.
 pub(crate) const FORMAT_4: u8 = 4;
 
 /// Most entries, facts and records fit into so many bytes, and are written without growing.

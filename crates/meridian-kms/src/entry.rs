@@ -79,6 +79,8 @@ pub enum Change {
         /// By how much, in milliseconds.
         ms: i64,
     },
+    /// The same, but the time does not count toward the expiry of sessions.
+    AdvanceClockKeepingSessions { ms: i64 },
     /// Imported material expires at once: its life ends with this entry, and
     /// the next step of time destroys the bytes.
     MaterialExpires { key: KeyRef, material: MaterialId },
@@ -115,10 +117,16 @@ pub enum Change {
 impl Entry {
     /// The form that goes into the log.
     pub fn encode(&self) -> Vec<u8> {
-        match self.change {
-            Change::Seeded(_) => encoding::encode_as(encoding::FORMAT_4, self),
-            _ => encoding::encode(self),
-        }
+        let version = match &self.change {
+            Change::Seeded(_) | Change::AdvanceClockKeepingSessions { .. } => encoding::FORMAT_4,
+            Change::Account { account, .. } => account.format(),
+            Change::Facts { facts, .. } => facts
+                .iter()
+                .map(Fact::format)
+                .fold(encoding::FORMAT, u8::max),
+            _ => encoding::FORMAT,
+        };
+        encoding::encode_as(version, self)
     }
 
     /// Reads what [`Entry::encode`] wrote.
@@ -158,6 +166,9 @@ impl Region {
             } => self.answered(peer, positions, standing),
             Change::Tick => {}
             Change::AdvanceClock { ms } => self.move_clock(entry.at, *ms),
+            Change::AdvanceClockKeepingSessions { ms } => {
+                self.move_clock_keeping_sessions(entry.at, *ms)
+            }
             Change::MaterialExpires { key, material } => self.end_life(key, material),
             Change::ManagedKey(change) => managed_key::apply(self, change),
             Change::KeysUsed { uses } => self.note_uses(uses),

@@ -54,6 +54,8 @@ pub struct Region {
     now: Timestamp,
     /// How far an operator has moved this region's time forward.
     clock_offset_ms: i64,
+    /// The part of that offset that does not count toward the expiry of sessions.
+    kept_sessions_ms: i64,
     history: History,
     peers: Arc<VecMap<RegionName, Peer>>,
     keys: imbl::OrdMap<KeyRef, Arc<Key>>,
@@ -75,6 +77,7 @@ impl Region {
             name,
             now: Timestamp::default(),
             clock_offset_ms: 0,
+            kept_sessions_ms: 0,
             history: History::default(),
             peers: Default::default(),
             keys: Default::default(),
@@ -102,6 +105,11 @@ impl Region {
     /// How far this region's time was moved forward, in milliseconds.
     pub fn clock_offset_ms(&self) -> i64 {
         self.clock_offset_ms
+    }
+
+    /// The time by which sessions expire, when the region's time is `now`.
+    pub fn session_time(&self, now: Timestamp) -> Timestamp {
+        now.plus_ms(self.kept_sessions_ms.saturating_neg())
     }
 
     /// How far this region is in its history.
@@ -245,6 +253,11 @@ impl Region {
         let ms = ms.max(0);
         self.clock_offset_ms = self.clock_offset_ms.saturating_add(ms);
         self.advance_to(at.plus_ms(ms));
+    }
+
+    pub(crate) fn move_clock_keeping_sessions(&mut self, at: Timestamp, ms: i64) {
+        self.kept_sessions_ms = self.kept_sessions_ms.saturating_add(ms.max(0));
+        self.move_clock(at, ms);
     }
 
     /// Stores a changed key and whatever follows from the change: the pending

@@ -40,6 +40,7 @@ pub use faults::injection::Injection;
 pub use http::console::WebConsole;
 pub use http::replays::Replays;
 pub use meridian_api::{OtherServices, RequestRecord};
+pub use meridian_crypto::ClusterSecret;
 pub use process::resource_limits::keep_hard_core_limit;
 pub use process::settings::ClusterSettings;
 pub use process::shared::OpenToAnybody;

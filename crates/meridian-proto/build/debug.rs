@@ -75,5 +75,11 @@ fn shown(field: &FieldDescriptor, schema: &Schema, value: &str) -> String {
 
 fn is_hidden(field: &FieldDescriptor, schema: &Schema) -> bool {
     let sensitive = || schema.is_sensitive(field.parent_message().name(), field.name());
-    field.kind() == Kind::Bytes || field.kind() == Kind::String && sensitive()
+    let redact = field
+        .options()
+        .get_field_by_name("debug_redact")
+        .and_then(|it| it.as_bool());
+    redact == Some(true)
+        || field.kind() == Kind::Bytes
+        || field.kind() == Kind::String && sensitive()
 }

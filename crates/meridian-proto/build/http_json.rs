@@ -27,8 +27,9 @@ const FIELDS: [(&str, &str); 8] = [
     ("GetHealthResponse.regions", "default"),
 ];
 
-const MESSAGES: [(&str, &str); 3] = [
+const MESSAGES: [(&str, &str); 4] = [
     ("AddMemberRequest", "deny_unknown_fields"),
+    ("CreateRoleSessionRequest", "deny_unknown_fields"),
     // Nodes of different releases exchange these.
     ("LoggedRequest", "default"),
     ("FailureReason", "default"),

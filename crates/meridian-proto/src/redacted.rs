@@ -19,9 +19,15 @@ impl fmt::Debug for Redacted<'_, Option<Bytes>> {
     }
 }
 
+impl fmt::Debug for Redacted<'_, String> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("<sensitive>")
+    }
+}
+
 impl fmt::Debug for Redacted<'_, Option<String>> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.as_ref().map(|_| format_args!("<sensitive>")).fmt(f)
+        self.0.as_ref().map(Redacted).fmt(f)
     }
 }
 

@@ -36,7 +36,11 @@ pub enum Action {
     /// This profile takes the place of the one before.
     Profile(Profile),
     /// The time of all regions moves forward.
-    Advance(Span),
+    Advance {
+        by: Span,
+        /// The time does not count toward the expiry of sessions.
+        keep_sessions: bool,
+    },
     /// This is expected to hold.
     Holds {
         /// What is expected.
@@ -125,7 +129,7 @@ impl Action {
             Action::Holds { condition, .. } => condition.regions.clone(),
             Action::Heal(_)
             | Action::Profile(_)
-            | Action::Advance(_)
+            | Action::Advance { .. }
             | Action::Show { .. }
             | Action::Probe(_)
             | Action::Say => Vec::new(),
@@ -148,7 +152,10 @@ impl Action {
             Action::Heal(Heal::All) => "heal all".into(),
             Action::Heal(Heal::One(id)) => format!("heal {id}"),
             Action::Profile(profile) => format!("profile {}", profile.name()),
-            Action::Advance(span) => format!("advance {span}"),
+            Action::Advance { by, keep_sessions } => match keep_sessions {
+                true => format!("advance {by}, keeping sessions"),
+                false => format!("advance {by}"),
+            },
             Action::Holds { condition, .. } => format!("check {}", condition.words()),
             Action::Show { key, .. } => format!("show {key}"),
             Action::Say => String::new(),

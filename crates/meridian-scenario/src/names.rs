@@ -53,7 +53,7 @@ impl<'a> Names<'a> {
                 }
                 Action::Heal(Heal::All) => names.heals_all = true,
                 Action::Profile(_)
-                | Action::Advance(_)
+                | Action::Advance { .. }
                 | Action::Holds { .. }
                 | Action::Show { .. }
                 | Action::Probe(_)

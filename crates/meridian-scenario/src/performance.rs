@@ -258,7 +258,7 @@ impl Performance {
                 Task::Heal(heal)
             }
             Action::Profile(profile) => Task::Profile(profile),
-            Action::Advance(span) => Task::Advance(span),
+            Action::Advance { by, keep_sessions } => Task::Advance { by, keep_sessions },
             Action::Probe(probe) => Task::Probe(probe),
             Action::Show { text, .. } => {
                 self.look(look(text.map_or(0, |_| SHOWN_WITHIN_MS)), now_ms, view);

@@ -95,6 +95,7 @@ fn read_document(mut root: Node, seed: Option<&Seed>) -> Result<Scenario, Vec<Mi
         complete_steps(scenario);
         let too_new = SCENARIO_FIELDS
             .mistakes(&root, scenario.version)
+            .chain(too_new_steps(&root, scenario.version))
             .map(Mistake::from);
         mistakes.extend(too_new.take(MISTAKES_MAX.saturating_sub(mistakes.len())));
         let found = check::mistakes(scenario, seed, &words).into_iter();
@@ -105,6 +106,18 @@ fn read_document(mut root: Node, seed: Option<&Seed>) -> Result<Scenario, Vec<Mi
         Some(scenario) => Ok(scenario),
         None => Err(mistakes.into_iter().collect()),
     }
+}
+
+/// One error for each step that a file of this version cannot have.
+fn too_new_steps(root: &Node, version: u32) -> impl Iterator<Item = Error> {
+    let timeline = root
+        .get("timeline")
+        .filter(|_| version < VERSION_WITH_SHARED_KEYS);
+    let steps = timeline.into_iter().flat_map(Node::items);
+    steps.filter_map(|it| it.get("keep_sessions")).map(|it| {
+        let what = format!("`keep_sessions` needs version {VERSION_WITH_SHARED_KEYS}");
+        Error::at(it.position, what)
+    })
 }
 
 /// The mistakes after which no other is worth naming.

@@ -14,6 +14,7 @@ mod accounts;
 mod check;
 mod directory;
 mod key;
+mod oidc_provider;
 mod reading;
 pub mod schema;
 mod secret_text;
@@ -27,6 +28,7 @@ use serde::Deserialize;
 
 pub use account::{AccessKeyText, Account, Organization, Role, RoleSession, Root, User};
 pub use key::{SeededKey, SeededMaterial, derived_key_id};
+pub use oidc_provider::OidcProvider;
 pub use reading::{SeedError, read, read_document};
 pub use secret_text::SecretText;
 
@@ -38,7 +40,7 @@ pub const VERSION: u32 = 1;
 #[serde(deny_unknown_fields)]
 pub struct Seed {
     /// The format version: 1, or 4 if a key has `name`, `multi_region` or a numbered key material,
-    /// or has no `account`.
+    /// or has no `account`, or if an account has `oidc_providers`.
     pub version: u32,
     /// Whether requests must be authenticated.
     #[serde(default)]

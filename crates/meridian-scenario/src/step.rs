@@ -115,6 +115,9 @@ struct StepLine {
     profile: Option<Lags>,
     /// Moves the clocks of all regions forward.
     advance: Option<Span>,
+    /// With `advance`: the time does not count toward the expiry of STS sessions. Needs version 4.
+    /// Default: `false`.
+    keep_sessions: Option<bool>,
     /// Checks that this condition is true.
     holds: Option<Condition>,
     /// Prints the state of this key in each region.
@@ -209,7 +212,10 @@ impl StepLine {
             self.wrong(name)?,
             heal.map(Action::Heal),
             self.profile.take().map(|it| Action::Profile(it.into())),
-            self.advance.take().map(Action::Advance),
+            self.advance.take().map(|by| Action::Advance {
+                by,
+                keep_sessions: self.keep_sessions.take().unwrap_or_default(),
+            }),
             self.holds.take().map(|condition| Action::Holds {
                 condition,
                 within: self.within.take().unwrap_or_default(),
@@ -285,6 +291,10 @@ impl StepLine {
                 "`within` requires `holds` or `probe`",
             ),
             (self.lasting.is_some(), "`for` requires `fault`"),
+            (
+                self.keep_sessions.is_some(),
+                "`keep_sessions` requires `advance`",
+            ),
             (self.text.is_some(), "`text` requires `show`"),
         ];
         match left.into_iter().find(|(is_left, _)| *is_left) {

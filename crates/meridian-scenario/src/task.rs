@@ -37,7 +37,11 @@ pub enum Task {
     /// Ends faults.
     Heal(Heal),
     /// Moves the time of all regions forward.
-    Advance(Span),
+    Advance {
+        by: Span,
+        /// The time does not count toward the expiry of sessions.
+        keep_sessions: bool,
+    },
     /// Asks the user's own application; ends with [`crate::Ending::Probed`], or with
     /// [`crate::Ending::NotRun`] where there is none.
     Probe(ExpectedProbe),

@@ -183,6 +183,7 @@ impl World {
             authority: Authority::Open,
             known,
             heard: known,
+            issuer_keys: None,
             request,
             now: group.clock(node, self.now_ms),
             vault: &group.vault,

@@ -14,7 +14,9 @@ pub(crate) fn of_change(change: &Change) -> String {
             format!("{peer} has acknowledged {} updates", positions.len())
         }
         Change::Tick => "tick".into(),
-        Change::AdvanceClock { ms } => format!("clock advanced by {ms} ms"),
+        Change::AdvanceClock { ms } | Change::AdvanceClockKeepingSessions { ms } => {
+            format!("clock advanced by {ms} ms")
+        }
         Change::MaterialExpires { key, material } => format!("{material} of {key} expires"),
         Change::ManagedKey(_) => "an AWS managed key".to_owned(),
         Change::KeysUsed { uses } => format!("{} keys used", uses.len()),

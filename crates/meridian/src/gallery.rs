@@ -65,7 +65,7 @@ fn entry(replay: &Replay) -> Value {
         .timeline
         .iter()
         .filter_map(|step| match step.action {
-            Action::Advance(span) => Some(span.to_string()),
+            Action::Advance { by, .. } => Some(by.to_string()),
             _ => None,
         });
     json!({

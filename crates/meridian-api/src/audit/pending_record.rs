@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use http::header::{AUTHORIZATION, USER_AGENT};
 use http::request::Parts;
-use meridian_kms::iam::QueryRequest;
+use meridian_kms::iam::{ASSUME_ROLE_WITH_WEB_IDENTITY, QueryRequest, WebIdentityUser};
 use meridian_kms::{Caller, Operation, Request, Response, SYMMETRIC_DEFAULT};
 use serde_json::Value;
 
 use crate::audit::auditor::Auditor;
 use crate::audit::cloud_trail::{self, AuditedCall};
 use crate::audit::other_region::OtherRegion;
-use crate::audit::query_fields;
+use crate::audit::{query_fields, user_identity};
 use crate::auth::authentication::Authentication;
 use crate::auth::sigv4::Credential;
 use crate::backend::kms::{AuditContext, Kms};
@@ -20,7 +20,11 @@ use crate::backend::machine_clock::machine_now_ms;
 use crate::request::client::ClientAddress;
 
 /// These operations only read, but their records include the response.
-const ISSUE_CREDENTIALS: [&str; 2] = ["AssumeRole", "GetSessionToken"];
+const ISSUE_CREDENTIALS: [&str; 3] = [
+    "AssumeRole",
+    ASSUME_ROLE_WITH_WEB_IDENTITY,
+    "GetSessionToken",
+];
 
 /// The audit log of a port.
 #[derive(Clone)]
@@ -43,6 +47,7 @@ pub(crate) struct PendingRecord {
     /// The `eventSource`.
     pub(crate) source: &'static str,
     caller: Option<Caller>,
+    web_identity: Option<WebIdentityUser>,
     now_ms: Option<i64>,
     context: AuditContext,
     /// The ARN of the alias or the role that the request names.
@@ -71,6 +76,7 @@ impl AuditLog {
             other_region: None,
             source: cloud_trail::service(),
             caller: None,
+            web_identity: None,
             now_ms: None,
             context: AuditContext::default(),
             named: None,
@@ -121,6 +127,7 @@ impl PendingRecord {
         self.caller = Some(caller.clone());
         self.now_ms = now_ms;
         self.named = request.get("RoleArn").map(str::to_owned);
+        self.web_identity = WebIdentityUser::of(request);
         self.parameters = query_fields::parameters(request);
     }
 
@@ -176,7 +183,14 @@ impl PendingRecord {
             resources: keys.chain(&self.named).map(String::as_str).collect(),
             error: (outcome != "ok").then_some((outcome, self.message.as_deref())),
         };
-        let record = record.record();
+        let mut record = record.record();
+        if operation == ASSUME_ROLE_WITH_WEB_IDENTITY {
+            // With any other outcome, the token may be forged.
+            let user = self
+                .web_identity
+                .filter(|_| matches!(outcome, "ok" | "AccessDenied"));
+            record["userIdentity"] = user_identity::web_identity(user);
+        }
         let mut written = self.auditor.write(region, &record);
         if let (Some(other), "ok") = (&self.other_region, outcome) {
             let second = other.record(&record);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use meridian_kms::iam::{QueryRequest, lower_first};
+use meridian_kms::iam::{QueryRequest, WEB_IDENTITY_TOKEN, lower_first};
 use meridian_proto::in_words;
 use quick_xml::Reader;
 use quick_xml::escape::unescape;
@@ -17,7 +17,7 @@ pub(crate) fn parameters(request: &QueryRequest) -> Value {
         let parts: Vec<&str> = name.splitn(5, '.').collect();
         let number = parts.get(2).and_then(|it| it.parse().ok()).unwrap_or(0);
         match parts[..] {
-            ["Action" | "Version"] => {}
+            ["Action" | "Version" | WEB_IDENTITY_TOKEN] => {}
             // Unsupported operations may carry a password.
             [name] if name.ends_with("Password") => {}
             [name] => {

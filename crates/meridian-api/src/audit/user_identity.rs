@@ -1,6 +1,7 @@
 //! `userIdentity` of a CloudTrail record: who called.
 
 use meridian_kms::Caller;
+use meridian_kms::iam::WebIdentityUser;
 use serde_json::{Value, json};
 
 /// Who called, as far as the principal's ARN says it. `role_arn` is that of the
@@ -61,10 +62,29 @@ pub(crate) fn identity(
                 },
                 "attributes": { "mfaAuthenticated": "false" },
             });
+            let provider =
+                issued.and_then(|it| it.web_identity.get("aws:federatedprovider")?.first());
+            if let Some(provider) = provider {
+                identity["sessionContext"]["webIdFederationData"] =
+                    json!({ "federatedProvider": provider, "attributes": {} });
+            }
         }
         _ => {}
     }
     identity
+}
+
+/// The caller of AssumeRoleWithWebIdentity.
+pub(crate) fn web_identity(user: Option<WebIdentityUser>) -> Value {
+    let Some(user) = user else {
+        return identity(None, None, None);
+    };
+    json!({
+        "type": "WebIdentityUser",
+        "principalId": user.principal_id(),
+        "userName": user.subject,
+        "identityProvider": user.provider,
+    })
 }
 
 /// What follows the path.

@@ -51,6 +51,7 @@ impl Authentication {
             PrincipalKind::Root
             | PrincipalKind::User { .. }
             | PrincipalKind::FederatedUser
+            | PrincipalKind::WebIdentity
             | PrincipalKind::Service { .. } => None,
         }
     }

@@ -9,11 +9,13 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use meridian_escape::xml as escape;
 use meridian_kms::Partition;
-use meridian_kms::iam::{GET_CALLER_IDENTITY, IamError, QueryRequest};
+use meridian_kms::iam::{
+    ASSUME_ROLE_WITH_WEB_IDENTITY, GET_CALLER_IDENTITY, IamError, QueryRequest,
+};
 use meridian_kms::identity::{is_unknown_aws_policy, is_unknown_linked_service};
 
 use crate::auth::authenticator::{Authenticator, Purpose};
-use crate::auth::presigned;
+use crate::auth::{presigned, web_identity};
 use crate::error::call_error::{CallError, ResetConnection};
 use crate::error::message_size::http_message;
 use crate::error::protocol_error::ProtocolError;
@@ -138,9 +140,17 @@ async fn call(
     request: &QueryRequest,
     observation: &mut Observation<'_>,
 ) -> Result<String, IamError> {
-    let identified = authenticator
-        .identify(Purpose::Service, (head, body), &observation.request_id)
-        .await;
+    let request_id = &observation.request_id;
+    let identified = if request.is_for_sts() && request.action() == ASSUME_ROLE_WITH_WEB_IDENTITY {
+        let (caller, region) =
+            web_identity::unverified_caller(authenticator, head, request, request_id)
+                .ok_or_else(no_region)?;
+        Ok((caller, region, String::new()))
+    } else {
+        authenticator
+            .identify(Purpose::Service, (head, body), request_id)
+            .await
+    };
     if let Err(error @ ProtocolError::UnrecognizedClient) = &identified {
         observation.explain_unknown_access_key(&iam_error(error).code);
     }
@@ -180,12 +190,16 @@ async fn call(
         let message = "A page of another site may not call IAM or STS.";
         return Err(IamError::new(403, "AccessDenied", message));
     }
-    let kms = kms.ok_or_else(|| IamError::unavailable("no region is served"))?;
+    let kms = kms.ok_or_else(no_region)?;
     let answer = kms
         .query(caller, request.clone(), observation.slot.clone())
         .await?;
     warn_of_unknown(request);
     Ok(answer)
+}
+
+fn no_region() -> IamError {
+    IamError::unavailable("no region is served")
 }
 
 /// Any page can make a browser get a URL, and that request has no `Origin` to refuse it by.

@@ -74,9 +74,10 @@ impl TaskContext {
                 }
             }
             Task::Heal(heal) => self.faults.lock().await.heal(&heal).await?,
-            Task::Advance(span) => {
-                let seconds = span.ms().unsigned_abs().div_ceil(1_000);
-                self.faults.lock().await.advance_clock(seconds).await?;
+            Task::Advance { by, keep_sessions } => {
+                let seconds = by.ms().unsigned_abs().div_ceil(1_000);
+                let mut faults = self.faults.lock().await;
+                faults.advance_clock(seconds, keep_sessions).await?;
             }
             Task::Profile(profile) => self.faults.lock().await.set_profile(profile).await?,
         }

@@ -11,6 +11,6 @@ mod verification;
 pub use canonical::SignedRequest;
 pub use instant::{CLOCK_TOLERANCE_MS, amz_date, date};
 pub use kept::SigningSecret;
-pub use verification::{Signature, SignatureError};
+pub use verification::{SIGNATURE_MISMATCH, Signature, SignatureError};
 
 pub(crate) use key::mac;

@@ -10,6 +10,11 @@ use super::key::{HmacSha256, Scope, TERMINATOR, signing_key};
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 
+/// AWS's message for a wrong signature.
+pub const SIGNATURE_MISMATCH: &str = "The request signature we calculated does not match the signature you provided. \
+    Check your AWS Secret Access Key and signing method. Consult the service \
+    documentation for details.";
+
 /// How the names of Amazon's own headers begin.
 const AMAZONS: &[u8] = b"x-amz-";
 
@@ -82,12 +87,7 @@ impl Signature<'_> {
         let verified = self.mac(request, &date, key).verify_slice(&expected);
         match decoded.is_ok() && lower && verified.is_ok() {
             true => Ok(()),
-            false => Err(SignatureError::Invalid(
-                "The request signature we calculated does not match the signature you provided. \
-                 Check your AWS Secret Access Key and signing method. Consult the service \
-                 documentation for details."
-                    .to_owned(),
-            )),
+            false => Err(SignatureError::Invalid(SIGNATURE_MISMATCH.to_owned())),
         }
     }
 

@@ -18,6 +18,9 @@ pub fn may_administer(
     action: &str,
     now: Timestamp,
 ) -> Result<(), String> {
+    if caller.issued.as_ref().is_some_and(|it| it.owns_cluster) {
+        return Ok(());
+    }
     let asked = PermissionCheck {
         action,
         resource: "*",

@@ -42,7 +42,8 @@ impl ConditionValues for Said<'_, '_> {
         match key.split_once(':') {
             Some(("aws", _)) => self.of_aws(key),
             Some(("kms", _)) => self.of_kms(key),
-            Some(_) | None => Vec::new(),
+            // The claims of a web identity.
+            Some(_) | None => self.global().values(std::iter::empty(), key),
         }
     }
 

@@ -29,6 +29,10 @@ impl<'r> GlobalConditions<'r> {
         tags: impl Iterator<Item = (&'r str, &'r str)>,
         key: &str,
     ) -> Values<'r> {
+        let issued = self.caller.issued.as_deref();
+        if let Some(values) = issued.and_then(|it| it.web_identity.get(key)) {
+            return values.iter().map(Cow::from).collect();
+        }
         match (key, self.authority) {
             ("aws:tagkeys", _) => tags.map(|(key, _)| key.into()).collect(),
             _ if key.starts_with("aws:requesttag/") => named(tags, "aws:RequestTag/", key),

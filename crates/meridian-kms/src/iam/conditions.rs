@@ -95,6 +95,11 @@ impl<'r> QueryConditions<'r, '_> {
         let entity = account.entities().find(|it| it.arn == self.resource);
         let policy = account.policies.get(self.resource);
         let tags = entity.map(|it| &it.tags).or(policy.map(|it| &it.tags));
+        let provider = account
+            .oidc_providers
+            .values()
+            .find(|it| it.arn == self.resource);
+        let tags = tags.or(provider.map(|it| &it.tags));
         let (begin, _) = key.split_at("aws:resourcetag/".len());
         named(tags.cloned().unwrap_or_default(), begin, key)
     }

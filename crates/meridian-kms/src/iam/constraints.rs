@@ -75,7 +75,12 @@ fn broken_constraint(action: &str, parameter: &str, value: &str) -> Option<Strin
         ["CustomSuffix"] => (1, 64, NAME),
         ["RoleSessionName" | "SourceIdentity"] => (2, 64, NAME),
         ["ExternalId"] => (2, 1224, EXTERNAL_ID),
-        ["PolicyArn" | "PermissionsBoundary" | "RoleArn"] => (20, 2048, ANY),
+        ["PolicyArn" | "PermissionsBoundary" | "RoleArn" | "OpenIDConnectProviderArn"] => {
+            (20, 2048, ANY)
+        }
+        ["Url" | "ClientID"] | ["ClientIDList", "member", _] => (1, 255, ANY),
+        ["ThumbprintList", "member", _] => (40, 40, ANY),
+        ["WebIdentityToken"] => (4, 20_000, ANY),
         ["PathPrefix"] => (1, 512, ANY),
         ["Tags", "member", _, "Key"] => (1, 128, TAG_KEY),
         ["Tags", "member", _, "Value"] => (0, 256, TAG_VALUE),

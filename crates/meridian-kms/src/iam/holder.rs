@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use meridian_crypto::Vault;
+use meridian_crypto::{Entropy, Vault};
 use meridian_iam::signature::SigningSecret;
 use meridian_iam::{Principal, PrincipalKind, TokenError};
 use serde::{Deserialize, Serialize};
@@ -37,6 +37,7 @@ pub(super) struct Session {
     pub(super) access_key_id: String,
     pub(super) account: AccountId,
     pub(super) principal: String,
+    /// By [`crate::Region::session_time`].
     pub(super) expires: Timestamp,
     /// A region that knows this version of the account has heard of the session's user or role.
     #[serde(default)]
@@ -44,7 +45,15 @@ pub(super) struct Session {
     pub(super) issued: Issued,
 }
 
-/// Finds the holder of an access key; nothing for an ID that IAM and STS do not make.
+impl Session {
+    pub(super) fn token(&self, vault: &Vault, entropy: &mut dyn Entropy) -> String {
+        let json = serde_json::to_vec(self).expect("everything in it is representable");
+        vault.seal_session(&json, entropy)
+    }
+}
+
+/// Finds the holder of an access key; nothing for an ID that IAM and STS do not make. `now` is the
+/// [`crate::Region::session_time`].
 pub fn find_holder(
     known: Known<'_>,
     vault: &Vault,

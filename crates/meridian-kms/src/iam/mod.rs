@@ -15,19 +15,27 @@ mod error;
 mod holder;
 mod managed_policies;
 mod memberships;
+mod oidc_providers;
 mod operations;
 mod page;
 mod plan;
 mod query_request;
+mod role_session;
 mod service_linked_roles;
 mod sts;
 mod tags;
+mod web_identity;
+mod web_token;
 mod xml;
 
 pub use error::IamError;
 pub use holder::{Holder, IssuedKey, find_holder, seeded_caller};
+pub use meridian_iam::signature::SIGNATURE_MISMATCH;
 pub use operations::IAM_OPERATIONS;
 pub use plan::{QueryContext, QueryPlan};
 pub use query_request::{
-    GET_CALLER_IDENTITY, IAM_VERSION, QueryRequest, STS_OPERATIONS, STS_VERSION, lower_first,
+    ASSUME_ROLE_WITH_WEB_IDENTITY, GET_CALLER_IDENTITY, IAM_VERSION, QueryRequest, STS_OPERATIONS,
+    STS_VERSION, WEB_IDENTITY_TOKEN, lower_first,
 };
+pub use role_session::{RoleSessionError, create_role_session};
+pub use web_identity::WebIdentityUser;

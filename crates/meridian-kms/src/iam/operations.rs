@@ -3,8 +3,8 @@
 use super::plan::QueryContext;
 use super::xml::Xml;
 use super::{
-    IamError, access_keys, entities, entity_policies, managed_policies, memberships, page,
-    service_linked_roles,
+    IamError, access_keys, entities, entity_policies, managed_policies, memberships,
+    oidc_providers, page, service_linked_roles,
 };
 use crate::identity::{Account, EntityKind};
 
@@ -120,6 +120,16 @@ operations! { |account, cx, kind|
     "SetDefaultPolicyVersion" => managed_policies::set_default_version(account, cx),
     "TagPolicy" | "UntagPolicy" | "ListPolicyTags" => managed_policies::tags(account, cx),
     "ListEntitiesForPolicy" => managed_policies::list_entities(account, cx),
+    "CreateOpenIDConnectProvider" => oidc_providers::create(account, cx),
+    "GetOpenIDConnectProvider" => oidc_providers::get(account, cx),
+    "ListOpenIDConnectProviders" => Ok(oidc_providers::list(account)),
+    "DeleteOpenIDConnectProvider" => oidc_providers::delete(account, cx),
+    "AddClientIDToOpenIDConnectProvider" => oidc_providers::add_client_id(account, cx),
+    "RemoveClientIDFromOpenIDConnectProvider" => oidc_providers::remove_client_id(account, cx),
+    "UpdateOpenIDConnectProviderThumbprint" => oidc_providers::update_thumbprints(account, cx),
+    "TagOpenIDConnectProvider" | "UntagOpenIDConnectProvider" | "ListOpenIDConnectProviderTags" => {
+        oidc_providers::tags(account, cx)
+    },
     "CreateServiceLinkedRole" => service_linked_roles::create(account, cx),
     "DeleteServiceLinkedRole" => service_linked_roles::delete(account, cx),
     "GetServiceLinkedRoleDeletionStatus" => service_linked_roles::deletion_status(cx),

@@ -4,11 +4,14 @@ use meridian_crypto::{Entropy, Vault};
 use meridian_iam::{Naming, PolicyDocument, Subject};
 
 use super::conditions::QueryConditions;
-use super::{IamError, QueryRequest, constraints, entities, operations, service_linked_roles, sts};
+use super::{
+    ASSUME_ROLE_WITH_WEB_IDENTITY, IamError, QueryRequest, constraints, entities, oidc_providers,
+    operations, service_linked_roles, sts, web_identity,
+};
 use crate::access::judgement::{Denial, PermissionCheck, judge};
 use crate::arn::{AccountId, RegionName};
 use crate::entry::Change;
-use crate::identity::{Account, EntityKind, Known};
+use crate::identity::{Account, EntityKind, IssuerKeys, Known};
 use crate::region::Region;
 use crate::request::{Authority, Caller};
 use crate::time::Timestamp;
@@ -22,6 +25,8 @@ pub struct QueryContext<'a> {
     pub known: Known<'a>,
     /// The same as far as STS has heard of it.
     pub heard: Known<'a>,
+    /// The keys that verify web identity tokens. `None` if signatures are not verified.
+    pub issuer_keys: Option<&'a IssuerKeys>,
     /// What is asked.
     pub request: &'a QueryRequest,
     /// The region's secrets.
@@ -55,7 +60,11 @@ impl Region {
         let action = cx.request.action();
         constraints::check(cx.request)?;
         if cx.request.is_for_sts() {
-            return sts::answer(cx).map(|xml| QueryPlan::Reply(xml.into_text()));
+            let response = match action {
+                ASSUME_ROLE_WITH_WEB_IDENTITY => web_identity::assume_role(self, cx),
+                _ => sts::answer(self, cx),
+            };
+            return response.map(|xml| QueryPlan::Reply(xml.into_text()));
         }
         let id = cx.caller.account;
         let before = cx.known.account(id);
@@ -82,6 +91,9 @@ impl Region {
 
 /// What a call of IAM is about, as policies name it.
 fn resource(account: &Account, cx: &QueryContext<'_>) -> String {
+    if let Some(provider) = oidc_providers::resource(cx) {
+        return provider;
+    }
     let named = |kind: EntityKind| {
         let name = cx.request.get(kind.parameter())?;
         let entities = kind.of(account);

@@ -9,8 +9,8 @@ use super::IamError;
 pub const IAM_VERSION: &str = "2010-05-08";
 pub const STS_VERSION: &str = "2011-06-15";
 
-/// What a client has sent to IAM or STS.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// What a client has sent to IAM or STS. It may hold a token, so it has no `Debug`.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryRequest(BTreeMap<String, String>);
 
 impl FromIterator<(String, String)> for QueryRequest {
@@ -22,9 +22,16 @@ impl FromIterator<(String, String)> for QueryRequest {
 /// The only operation that needs no region.
 pub const GET_CALLER_IDENTITY: &str = "GetCallerIdentity";
 
+/// The only operation that needs no signature.
+pub const ASSUME_ROLE_WITH_WEB_IDENTITY: &str = "AssumeRoleWithWebIdentity";
+
+/// The parameter that authenticates that operation. No log may show it.
+pub const WEB_IDENTITY_TOKEN: &str = "WebIdentityToken";
+
 /// The STS operations that are served.
 pub const STS_OPERATIONS: &[&str] = &[
     "AssumeRole",
+    ASSUME_ROLE_WITH_WEB_IDENTITY,
     "GetAccessKeyInfo",
     GET_CALLER_IDENTITY,
     "GetSessionToken",

@@ -1,19 +1,22 @@
 //! STS: sessions. Nothing is remembered of one: its token says everything.
 
+use std::collections::BTreeMap;
+
 use meridian_iam::signature::date;
 use meridian_iam::{PolicyDocument, legacy_arn};
 
-use super::IamError;
 use super::entity_policies::length;
 use super::holder::Session;
 use super::plan::QueryContext;
 use super::tags::{self, KeyCase};
 use super::xml::Xml;
+use super::{IamError, QueryRequest};
 use crate::arn::AccountId;
 use crate::identity::ids::{self, TEMPORARY, access_key_id};
 use crate::identity::{Account, Entity, Issued, Kind, aws_managed};
 use crate::principal_arn;
 use crate::reason::{Reason, ReasonKind};
+use crate::region::Region;
 use crate::request::Authority;
 
 /// How long a session lasts at least, in seconds.
@@ -23,30 +26,47 @@ const CHAINED_SECONDS_MAX: u32 = 3600;
 /// Characters of all session policies.
 const POLICIES_MAX: usize = 2048;
 
-pub(super) fn answer(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
+pub(super) fn answer(region: &Region, cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     match cx.request.action() {
-        "AssumeRole" => assume_role(cx),
-        "GetSessionToken" => get_session_token(cx),
+        "AssumeRole" => assume_role(region, cx, None),
+        "GetSessionToken" => get_session_token(region, cx),
         "GetAccessKeyInfo" => get_access_key_info(cx),
         _ => Err(cx.request.invalid_action()),
     }
 }
 
-fn assume_role(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
-    let arn = cx.request.required("RoleArn")?;
+/// The ARN of the role to assume, and its account.
+pub(super) fn requested_role(request: &QueryRequest) -> Result<(&str, AccountId), IamError> {
+    let arn = request.required("RoleArn")?;
+    let owner = principal_arn::account(arn);
+    Ok((
+        arn,
+        owner.ok_or_else(|| IamError::validation(format!("{arn} is invalid")))?,
+    ))
+}
+
+/// `web_identity` has the condition keys that the session keeps, if the caller has sent a token.
+pub(super) fn assume_role(
+    region: &Region,
+    cx: &mut QueryContext<'_>,
+    web_identity: Option<BTreeMap<String, Vec<String>>>,
+) -> Result<Xml, IamError> {
+    let (arn, owner) = requested_role(cx.request)?;
+    let assume = format!("sts:{}", cx.request.action());
     let name = cx.request.required("RoleSessionName")?;
     let seconds = cx
         .request
         .number("DurationSeconds", (SECONDS_MIN, 43_200))?;
     let seconds = seconds.unwrap_or(3600);
     let denied = |action: &str| {
+        if web_identity.is_some() {
+            return IamError::access_denied(format!("Not authorized to perform {assume}"));
+        }
         let caller = &cx.caller.principal;
         IamError::access_denied(format!(
             "User: {caller} is not authorized to perform: {action} on resource: {arn}"
         ))
     };
-    let owner = principal_arn::account(arn);
-    let owner = owner.ok_or_else(|| IamError::validation(format!("{arn} is invalid")))?;
     let account = cx.heard.account(owner);
     // AWS does not say whether there is such a role.
     let role = account
@@ -58,11 +78,11 @@ fn assume_role(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
             ReasonKind::NotFound,
             format!("The role {arn} does not exist."),
         );
-        denied("sts:AssumeRole").with_reason(reason)
+        denied(&assume).with_reason(reason)
     })?;
     let attributes = session_attributes(cx)?;
     let actions = [
-        Some("sts:AssumeRole"),
+        Some(assume.as_str()),
         (!attributes.tags.is_empty()).then_some("sts:TagSession"),
         (attributes.source_identity.is_some()).then_some("sts:SetSourceIdentity"),
     ];
@@ -76,6 +96,7 @@ fn assume_role(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
         id: format!("{}:{name}", role.id),
         role_arn: Some(role.arn.clone()),
         policies: session_policies(cx, &account)?,
+        web_identity: web_identity.unwrap_or_default(),
         ..attributes
     };
     let mut xml = Xml::default();
@@ -86,7 +107,7 @@ fn assume_role(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     if let Some(source_identity) = &issued.source_identity {
         xml.text("SourceIdentity", source_identity);
     }
-    write_credentials(&mut xml, cx, (owner, session), issued, seconds);
+    write_credentials(&mut xml, region, cx, (owner, session), issued, seconds);
     Ok(xml)
 }
 
@@ -184,7 +205,7 @@ fn session_policies(cx: &QueryContext<'_>, account: &Account) -> Result<Vec<Stri
     Ok(policies)
 }
 
-fn get_session_token(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
+fn get_session_token(region: &Region, cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     let seconds = cx
         .request
         .number("DurationSeconds", (SECONDS_MIN, 129_600))?;
@@ -201,19 +222,28 @@ fn get_session_token(cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     }
     let holder = (caller.account, caller.principal.clone());
     let mut xml = Xml::default();
-    write_credentials(&mut xml, cx, holder, issued, seconds.unwrap_or(43_200));
+    write_credentials(
+        &mut xml,
+        region,
+        cx,
+        holder,
+        issued,
+        seconds.unwrap_or(43_200),
+    );
     Ok(xml)
 }
 
 fn write_credentials(
     xml: &mut Xml,
+    region: &Region,
     cx: &mut QueryContext<'_>,
     (account, principal): (AccountId, String),
     issued: Issued,
     seconds: u32,
 ) {
     let id = access_key_id(TEMPORARY, account, cx.entropy);
-    let expires = cx.now.whole_seconds().plus_ms(i64::from(seconds) * 1000);
+    let now = region.session_time(cx.now).whole_seconds();
+    let expires = now.plus_ms(i64::from(seconds) * 1000);
     let session = Session {
         access_key_id: id.clone(),
         account,
@@ -225,11 +255,10 @@ fn write_credentials(
             ..issued
         },
     };
-    let session = serde_json::to_vec(&session).expect("everything in it is representable");
     xml.within("Credentials", |xml| {
         xml.text("AccessKeyId", &id);
         xml.text("SecretAccessKey", cx.vault.secret_access_key(&id).as_str());
-        xml.text("SessionToken", cx.vault.seal_session(&session, cx.entropy));
+        xml.text("SessionToken", session.token(cx.vault, cx.entropy));
         xml.text("Expiration", date(expires.0));
     });
 }

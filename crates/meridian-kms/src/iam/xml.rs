@@ -38,6 +38,13 @@ impl Xml {
         });
     }
 
+    /// A list of texts.
+    pub(super) fn texts(&mut self, name: &str, items: &[String]) {
+        self.within(name, |list| {
+            items.iter().for_each(|it| list.text("member", it))
+        });
+    }
+
     /// Tags by their keys.
     pub(super) fn tags<'t>(&mut self, tags: impl IntoIterator<Item = (&'t String, &'t String)>) {
         self.list("Tags", tags, |member, (key, value)| {

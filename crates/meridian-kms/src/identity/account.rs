@@ -9,7 +9,7 @@ use meridian_iam::{
 use serde::{Deserialize, Serialize};
 
 use super::unique_ids::split_session;
-use super::{EntityKind, Issued, aws_managed, ids};
+use super::{EntityKind, Issued, OidcProvider, aws_managed, ids};
 use crate::encoding::{FORMAT, FORMAT_4};
 use crate::time::Timestamp;
 
@@ -33,6 +33,9 @@ pub struct Account {
     /// The access keys of the seed file that no longer work, by ID. Its other keys are not stored.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub revoked_seeded_keys: BTreeMap<String, Revocation>,
+    /// By URL, without `https://`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub oidc_providers: BTreeMap<String, OidcProvider>,
 }
 
 /// What IAM has done to an access key of the seed file.
@@ -179,9 +182,10 @@ impl ManagedPolicy {
 }
 
 impl Account {
-    /// The version of its record. An earlier release would let a revoked access key work again.
+    /// The version of its record. An earlier release would let a revoked access key work again,
+    /// and lose the providers.
     pub(crate) fn format(&self) -> u8 {
-        match self.revoked_seeded_keys.is_empty() {
+        match self.revoked_seeded_keys.is_empty() && self.oidc_providers.is_empty() {
             true => FORMAT,
             false => FORMAT_4,
         }
@@ -200,9 +204,10 @@ impl Account {
                 let is_session = principal.arn != *role_arn;
                 role.filter(|role| is_session || legacy_arn::are_same(&role.arn, role_arn))
             }
-            PrincipalKind::Root | PrincipalKind::FederatedUser | PrincipalKind::Service { .. } => {
-                None
-            }
+            PrincipalKind::Root
+            | PrincipalKind::FederatedUser
+            | PrincipalKind::WebIdentity
+            | PrincipalKind::Service { .. } => None,
         }
     }
 

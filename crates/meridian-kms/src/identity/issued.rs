@@ -28,4 +28,10 @@ pub struct Issued {
     /// When STS issued the credential; nothing for a long-term access key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issued_at: Option<Timestamp>,
+    /// The condition keys, in lower case, that a web identity token has provided.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub web_identity: BTreeMap<String, Vec<String>>,
+    /// Whether the holder has all cluster permissions, as a test run has on its own clusters.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub owns_cluster: bool,
 }

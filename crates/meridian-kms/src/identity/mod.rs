@@ -9,6 +9,7 @@ mod entity_kind;
 pub(crate) mod ids;
 mod issued;
 mod known;
+mod oidc_provider;
 pub(crate) mod service_linked;
 pub(crate) mod unique_ids;
 
@@ -18,5 +19,6 @@ pub(crate) use entity_kind::EntityKind;
 pub use ids::{account_of, may_be_issued};
 pub use issued::Issued;
 pub use known::Known;
+pub use oidc_provider::{IssuerKeys, OidcProvider};
 pub use service_linked::is_unknown_linked_service;
 pub use unique_ids::is_seeded_policy;

@@ -116,7 +116,10 @@ pub(crate) fn derived_entity_id(principal: &Principal) -> Option<String> {
     let kind = match principal.kind {
         PrincipalKind::User { .. } => EntityKind::User,
         PrincipalKind::RoleSession { .. } => EntityKind::Role,
-        PrincipalKind::Root | PrincipalKind::FederatedUser | PrincipalKind::Service { .. } => {
+        PrincipalKind::Root
+        | PrincipalKind::FederatedUser
+        | PrincipalKind::WebIdentity
+        | PrincipalKind::Service { .. } => {
             return None;
         }
     };

@@ -32,7 +32,7 @@ use serde_json::{Error, from_str};
 
 use super::{Position, Region, SeedDigest, Seeded};
 use crate::arn::RegionName;
-use crate::encoding::{FORMAT_4, FormatError, encode, encode_as, without_version};
+use crate::encoding::{FORMAT, FORMAT_4, FormatError, encode, encode_as, without_version};
 use crate::identity::Account;
 use crate::key::Key;
 use crate::key_set::Gone;
@@ -63,6 +63,8 @@ struct Own {
     name: RegionName,
     now: Timestamp,
     clock_offset_ms: i64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    kept_sessions_ms: Option<i64>,
     #[serde(default)]
     position: Position,
 }
@@ -80,6 +82,7 @@ impl Region {
             name,
             now: _,
             clock_offset_ms: _,
+            kept_sessions_ms: _,
             history,
             peers,
             keys,
@@ -95,7 +98,8 @@ impl Region {
         } = self;
         let own = self.own();
         if earlier.is_none_or(|earlier| earlier.own() != own) {
-            each(vec![REGION], Some(encode(&own)));
+            let version = own.kept_sessions_ms.map_or(FORMAT, |_| FORMAT_4);
+            each(vec![REGION], Some(encode_as(version, &own)));
         }
         let empty = Region::new(name.clone());
         let old = earlier.unwrap_or(&empty);
@@ -151,6 +155,7 @@ impl Region {
             name: self.name.clone(),
             now: self.now,
             clock_offset_ms: self.clock_offset_ms,
+            kept_sessions_ms: Some(self.kept_sessions_ms).filter(|ms| *ms != 0),
             position: self.position(),
         }
     }
@@ -164,6 +169,7 @@ impl Region {
         let mut region = Region::new(own.name);
         region.now = own.now;
         region.clock_offset_ms = own.clock_offset_ms;
+        region.kept_sessions_ms = own.kept_sessions_ms.unwrap_or(0);
         region.history.position = own.position;
         Ok(region)
     }

@@ -44,7 +44,14 @@ pub struct SharedFact {
 impl Fact {
     /// The form that crosses a link.
     pub fn encode(&self) -> Vec<u8> {
-        encoding::encode(self)
+        encoding::encode_as(self.format(), self)
+    }
+
+    pub(crate) fn format(&self) -> u8 {
+        match self {
+            Fact::Account { account, .. } => account.format(),
+            Fact::Shared(_) | Fact::Report(_) => encoding::FORMAT,
+        }
     }
 
     /// Reads what [`Fact::encode`] wrote.

@@ -292,9 +292,16 @@ impl ChaosService {
         &self,
         names: &[RegionName],
         ms: i64,
+        keep_sessions: bool,
     ) -> Result<Vec<v1::RegionTime>, Status> {
         let leaders = self.leaders();
-        let advance = || futures::future::join_all(names.iter().map(|it| leaders.advance(it, ms)));
+        let advance = || {
+            futures::future::join_all(
+                names
+                    .iter()
+                    .map(|it| leaders.advance(it, ms, keep_sessions)),
+            )
+        };
         let moved = match ms {
             0 => Some(self.regions.retry_after_resets(advance).await),
             _ => self.regions.between_resets(advance()).await,
@@ -396,7 +403,11 @@ impl Chaos for ChaosService {
         request: Request<v1::AdvanceClockRequest>,
     ) -> Result<Response<v1::AdvanceClockResponse>, Status> {
         self.check_allowed()?;
-        let v1::AdvanceClockRequest { seconds, region } = request.into_inner();
+        let v1::AdvanceClockRequest {
+            seconds,
+            region,
+            keep_sessions,
+        } = request.into_inner();
         let mut names = self.directory.names();
         if let Some(region) = region {
             let known: Vec<&str> = names.iter().map(RegionName::as_str).collect();
@@ -410,22 +421,25 @@ impl Chaos for ChaosService {
         }
         let ms = i64::try_from(seconds.saturating_mul(1000))
             .map_err(|_| Status::invalid_argument("cannot advance the clock past the year 9989"))?;
-        let farthest = self.advance_all(&names, 0).await?;
+        let farthest = self.advance_all(&names, 0, false).await?;
         let farthest = farthest.iter().filter_map(|it| it.now.as_ref());
         let farthest = farthest.map(|now| Timestamp::from_proto(now).0).max();
         if farthest.is_some_and(|now_ms| now_ms.saturating_add(ms) > CLOCK_MS_MAX) {
             let why = "cannot advance the clock past the year 9989";
             return Err(Status::invalid_argument(why));
         }
-        let regions = self.advance_all(&names, ms).await?;
-        Ok(Response::new(v1::AdvanceClockResponse { regions }))
+        let regions = self.advance_all(&names, ms, keep_sessions).await?;
+        Ok(Response::new(v1::AdvanceClockResponse {
+            regions,
+            sessions_kept: keep_sessions.then_some(true),
+        }))
     }
 
     async fn get_clock(
         &self,
         _: Request<v1::GetClockRequest>,
     ) -> Result<Response<v1::GetClockResponse>, Status> {
-        let regions = self.advance_all(&self.directory.names(), 0).await?;
+        let regions = self.advance_all(&self.directory.names(), 0, false).await?;
         Ok(Response::new(v1::GetClockResponse { regions }))
     }
 }

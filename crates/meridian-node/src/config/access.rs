@@ -10,7 +10,7 @@ use meridian_emulators::local_kms::{Placement, read_any_seed};
 use meridian_iam::Directory;
 use meridian_input::file::read_secret_text;
 use meridian_input::limits::SEED_FILE;
-use meridian_kms::identity::{Account, Known};
+use meridian_kms::identity::{Account, IssuerKeys, Known};
 use meridian_kms::{AccountId, Region};
 use meridian_scenario::seed::{Authorization, Seed};
 
@@ -23,6 +23,7 @@ pub struct Principals {
     pub accounts: BTreeMap<AccountId, Arc<Account>>,
     /// The CloudHSM clusters that exist.
     pub clusters: BTreeSet<String>,
+    pub issuer_keys: IssuerKeys,
 }
 
 impl Principals {
@@ -70,6 +71,7 @@ impl Access {
                 directory: Arc::new(seed.directory()?),
                 accounts: seed.accounts(),
                 clusters: seed.cloud_hsm_clusters.clone(),
+                issuer_keys: seed.issuer_keys()?,
             },
             None => Principals::default(),
         };

@@ -1,7 +1,7 @@
 //! The time of the regions over plain HTTP. Both routes answer `{"regions": [{"region", "now"}]}`.
 //!
 //! * `GET /clock`
-//! * `POST /clock/advance` with `{"seconds": 60}`, and optionally `"region"`
+//! * `POST /clock/advance` with `{"seconds": 60}`, and optionally `"region"` and `"keep_sessions"`
 
 use axum::extract::State;
 use axum::{Json, Router};
@@ -22,6 +22,8 @@ use crate::http::operation::RouterExt as _;
 struct Advance {
     seconds: u64,
     region: Option<String>,
+    #[serde(default)]
+    keep_sessions: bool,
 }
 
 pub fn router(chaos: ChaosService) -> Router {
@@ -40,10 +42,18 @@ async fn advance(
     State(chaos): State<ChaosService>,
     body: String,
 ) -> Result<Json<Value>, AdminError> {
-    let Advance { seconds, region } = serde_json::from_str(&body).map_err(|why| {
+    let Advance {
+        seconds,
+        region,
+        keep_sessions,
+    } = serde_json::from_str(&body).map_err(|why| {
         AdminError::bad_request(format!(r#"expected a body like {{"seconds": 60}}: {why}"#))
     })?;
-    let request = Request::new(AdvanceClockRequest { seconds, region });
+    let request = Request::new(AdvanceClockRequest {
+        seconds,
+        region,
+        keep_sessions,
+    });
     let times = chaos.advance_clock(request).await?;
     Ok(Json(to_json("AdvanceClockResponse", times.get_ref())))
 }

@@ -12,7 +12,7 @@ use futures::{StreamExt as _, stream};
 use meridian_api::AdminError;
 use meridian_proto::control;
 use meridian_proto::node::v1::change_member_request::Change;
-use meridian_proto::v1::{AddMemberRequest, RegionStatus};
+use meridian_proto::v1::{AddMemberRequest, CreateRoleSessionRequest, RegionStatus};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -46,6 +46,7 @@ pub fn router(service: Arc<ControlService>) -> Router {
         .operation(control::ADD_MEMBER, add_member)
         .operation(control::UPDATE_MEMBER, update_member)
         .operation(control::REMOVE_MEMBER, remove_member)
+        .operation(control::CREATE_ROLE_SESSION, create_role_session)
         .operation(control::LIST_REQUESTS, list_requests)
         .operation(control::WATCH_REQUESTS, watch_requests)
         .with_state(service)
@@ -104,6 +105,11 @@ async fn change_member(
     // An ID that is not a number gets the same error as 0.
     let id = id.parse().unwrap_or(0);
     respond(members::change(&service.directory, &region, id, change).await)
+}
+
+async fn create_role_session(service: Service, body: String) -> JsonResult {
+    let request: CreateRoleSessionRequest = parse(&body, r#"{"role": "carts"}"#)?;
+    respond(service.iam.create_role_session(&request.role, false).await)
 }
 
 async fn list_requests(service: Service, headers: HeaderMap) -> Response {

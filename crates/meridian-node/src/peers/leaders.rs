@@ -88,9 +88,17 @@ impl Leaders<'_> {
     ///
     /// # Errors
     /// No leader was found in time, or it is not known whether it did it.
-    pub async fn advance(&self, region: &RegionName, ms: i64) -> Result<Timestamp, Status> {
+    pub async fn advance(
+        &self,
+        region: &RegionName,
+        ms: i64,
+        keep_sessions: bool,
+    ) -> Result<Timestamp, Status> {
         self.ask(region, ms == 0, |mut client| async move {
-            let message = v1::AdvanceClockRequest { milliseconds: ms };
+            let message = v1::AdvanceClockRequest {
+                milliseconds: ms,
+                keep_sessions,
+            };
             let answer = client.advance_clock(message).await?.into_inner();
             Ok(match answer.leader_address {
                 None => LeaderReply::Leader(Timestamp(answer.now_ms)),

@@ -384,7 +384,10 @@ impl Node for PeerServer {
         &self,
         call: Call<v1::AdvanceClockRequest>,
     ) -> PeerResult<v1::AdvanceClockResponse> {
-        let ms = call.into_inner().milliseconds;
+        let v1::AdvanceClockRequest {
+            milliseconds: ms,
+            keep_sessions,
+        } = call.into_inner();
         if ms != 0 {
             self.check_allowed()?;
         }
@@ -399,7 +402,11 @@ impl Node for PeerServer {
             }));
         }
         if ms != 0 {
-            match self.node.propose(Change::AdvanceClock { ms }).await {
+            let change = match keep_sessions {
+                true => Change::AdvanceClockKeepingSessions { ms },
+                false => Change::AdvanceClock { ms },
+            };
+            match self.node.propose(change).await {
                 Ok(_) => self.carried_out().await,
                 Err(NotCommitted::NotLeader) => {
                     let leader_address = Some(self.leader_elsewhere().unwrap_or_default());

@@ -43,6 +43,7 @@ impl Process {
         let chaos = self.chaos(allow_chaos);
         let chaos_pages = ChaosPages(chaos.clone()).router();
         let service = Arc::new(ControlService {
+            iam: self.iam.clone(),
             directory: self.directory.clone(),
             checks: checks.clone(),
             lifecycle: self.lifecycle.clone(),

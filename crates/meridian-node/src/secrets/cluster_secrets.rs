@@ -35,16 +35,8 @@ impl ClusterSecrets {
     /// opens.
     pub fn open(data_dir: Option<&Path>, regions: &[RegionName]) -> anyhow::Result<ClusterSecrets> {
         let Some(data_dir) = data_dir else {
-            let root = |region: &RegionName| {
-                (
-                    region.clone(),
-                    *RootKey::generate(&mut OsEntropy).as_bytes(),
-                )
-            };
-            return Ok(ClusterSecrets {
-                cluster: *ClusterSecret::generate(&mut OsEntropy).as_bytes(),
-                roots: RwLock::new(regions.iter().map(root).collect()),
-            });
+            let cluster = ClusterSecret::generate(&mut OsEntropy);
+            return Ok(ClusterSecrets::in_memory(&cluster, regions));
         };
         let directory = secrets_dir(data_dir);
         refuse_lost(data_dir, &directory, regions)?;
@@ -54,6 +46,12 @@ impl ClusterSecrets {
             (region.clone(), file)
         });
         ClusterSecrets::read(&cluster_secret_file(&directory), keys)
+    }
+
+    /// This cluster secret with new root keys.
+    pub fn in_memory(cluster: &ClusterSecret, regions: &[RegionName]) -> ClusterSecrets {
+        let root = |region: &RegionName| (region.clone(), RootKey::generate(&mut OsEntropy));
+        ClusterSecrets::of(cluster, &regions.iter().map(root).collect::<Vec<_>>())
     }
 
     /// These secrets, in memory only.

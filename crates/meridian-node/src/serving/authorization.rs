@@ -5,7 +5,7 @@ use std::sync::Arc;
 use meridian_crypto::Vault;
 use meridian_iam::Identity;
 use meridian_iam::signature::SigningSecret;
-use meridian_kms::identity::Known;
+use meridian_kms::identity::{IssuerKeys, Known};
 use meridian_kms::{Authority, Caller, Region};
 
 use crate::config::access::{Access, Principals};
@@ -29,6 +29,11 @@ impl Authorization {
     /// The principals that exist in this state of the region.
     pub fn known<'a>(&'a self, region: &'a Region) -> Known<'a> {
         self.principals.known(region)
+    }
+
+    /// The keys that verify web identity tokens, if authorization is enforced.
+    pub fn issuer_keys(&self) -> Option<&IssuerKeys> {
+        self.is_enforced.then_some(&self.principals.issuer_keys)
     }
 
     /// The secret of an access key that IAM or STS has issued.

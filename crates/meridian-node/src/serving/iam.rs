@@ -135,6 +135,7 @@ impl IamNode for IamCall<'_> {
             authority: authorization.authority(self.caller, identity.as_ref()),
             known: authorization.known(&region),
             heard: authorization.known(&heard),
+            issuer_keys: authorization.issuer_keys(),
             request: self.request,
             vault: &self.services.vault,
             entropy: &mut OsEntropy,

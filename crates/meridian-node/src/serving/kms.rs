@@ -91,7 +91,7 @@ impl NodeKms {
             self.services.authorization.known(&known),
             vault,
             (id, token),
-            now,
+            region.session_time(now),
         )?;
         let secret = self.services.authorization.secret(vault, id);
         Some(IssuedKey { secret, holder })

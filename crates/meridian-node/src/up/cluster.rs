@@ -9,8 +9,11 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures::future::BoxFuture;
 use meridian_api::Scope;
+use meridian_crypto::ClusterSecret;
+use meridian_proto::v1::RoleSession;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tonic::Status;
 
 use crate::admin::call_interceptor::CallInterceptor;
 use crate::admin::chaos_service::ChaosService;
@@ -75,9 +78,12 @@ impl RunningCluster {
         let seed = options.read_seed()?;
         options.check(seed.as_ref())?;
         let data_dir = options.data_dir.as_deref();
-        let secrets = match &options.settings.from {
-            Some(snapshot) => snapshot.open_secrets(data_dir, &options.regions)?,
-            None => ClusterSecrets::open(data_dir, &options.regions)?,
+        let secrets = match (&options.settings.from, &options.cluster_secret) {
+            (Some(snapshot), _) => snapshot.open_secrets(data_dir, &options.regions)?,
+            (None, Some(secret)) if data_dir.is_none() => {
+                ClusterSecrets::in_memory(secret, &options.regions)
+            }
+            (None, _) => ClusterSecrets::open(data_dir, &options.regions)?,
         };
         let front = bind(&options.settings.address().to_string()).await?;
         let (mut regions, mut listeners) = (Vec::new(), Vec::new());
@@ -199,6 +205,22 @@ impl RunningCluster {
     /// Faults and time, for whoever has started the cluster.
     pub fn chaos(&self) -> ChaosService {
         self.nodes.process.chaos(true)
+    }
+
+    /// A session of a role for whoever has started the cluster, so it has all cluster permissions.
+    ///
+    /// # Errors
+    /// There is not exactly one role with this name or ARN.
+    pub fn create_role_session<'a>(
+        &'a self,
+        role: &'a str,
+    ) -> BoxFuture<'a, Result<RoleSession, Status>> {
+        Box::pin(self.nodes.process.iam.create_role_session(role, true))
+    }
+
+    /// For [`UpOptions::cluster_secret`].
+    pub fn cluster_secret(&self) -> ClusterSecret {
+        self.nodes.process.secrets.cluster()
     }
 
     /// Lets the harness see and affect the calls of clients.

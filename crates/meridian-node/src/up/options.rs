@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use meridian_chaos::Profile;
+use meridian_crypto::ClusterSecret;
 use meridian_kms::RegionName;
 use meridian_scenario::seed::{Authorization, Seed};
 
@@ -42,6 +43,9 @@ pub struct UpOptions {
     pub allow_reset: bool,
     /// The profile that is set after seeding, and after each reset.
     pub profile: Option<Profile>,
+    /// That of another cluster, whose sessions are then valid here. A snapshot or a data directory
+    /// brings its own.
+    pub cluster_secret: Option<Arc<ClusterSecret>>,
     pub settings: ClusterSettings,
 }
 
@@ -56,6 +60,7 @@ impl UpOptions {
             nodes_per_region: 3,
             allow_reset: false,
             profile: None,
+            cluster_secret: None,
             settings: ClusterSettings::default(),
         }
     }

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::seed::oidc_provider::OidcProvider;
 use crate::seed::secret_text::SecretText;
 
 /// An AWS account.
@@ -29,6 +30,9 @@ pub struct Account {
     /// The IAM roles.
     #[serde(default)]
     pub roles: Vec<Role>,
+    /// The OpenID Connect providers, for `sts:AssumeRoleWithWebIdentity`. Needs version 4.
+    #[serde(default)]
+    pub oidc_providers: Vec<OidcProvider>,
 }
 
 /// What the condition keys `aws:PrincipalOrgID`, `aws:PrincipalOrgPaths`, `aws:ResourceOrgID` and
@@ -83,7 +87,7 @@ pub struct Role {
     /// Identity policies, each as an object or a JSON string.
     #[serde(default)]
     pub policies: Vec<Value>,
-    /// The trust policy for `sts:AssumeRole`, as an object or a JSON string. By default, any
+    /// The trust policy, as an object or a JSON string. By default, any
     /// principal in the account can assume the role if its own policies allow it.
     #[serde(default)]
     pub trust: Option<Value>,

@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use meridian_kms::AccountId;
-use meridian_kms::identity::{Account as IamAccount, Entity, Kind};
+use meridian_kms::identity::{
+    Account as IamAccount, Entity, IssuerKeys, Kind, OidcProvider as IamProvider,
+};
 use serde_json::{Value, json};
 
 use crate::key_rules::policy_text;
 use crate::seed::Seed;
 use crate::seed::account::{Account, Role, User};
+use crate::seed::oidc_provider::OidcProvider;
+use crate::seed::reading::SeedError;
 
 /// How long a session of a role may last, in seconds.
 const SESSION_SECONDS_MAX: u32 = 3600;
@@ -22,6 +26,19 @@ impl Seed {
             .filter_map(|account| Some((account.id.parse().ok()?, Arc::new(account.for_iam()))))
             .collect()
     }
+
+    /// The keys that verify web identity tokens.
+    ///
+    /// # Errors
+    /// A provider's URL or key is malformed.
+    pub fn issuer_keys(&self) -> Result<IssuerKeys, SeedError> {
+        let mut keys = IssuerKeys::default();
+        for provider in self.accounts.iter().flat_map(|it| &it.oidc_providers) {
+            let name = provider.name().map_err(SeedError::meaning)?;
+            keys.add(name, provider.keys().map_err(SeedError::meaning)?);
+        }
+        Ok(keys)
+    }
 }
 
 impl Account {
@@ -30,8 +47,24 @@ impl Account {
         IamAccount {
             users: self.users.iter().map(|it| by_name(self.user(it))).collect(),
             roles: self.roles.iter().map(|it| by_name(self.role(it))).collect(),
+            oidc_providers: self
+                .oidc_providers
+                .iter()
+                .filter_map(|it| self.provider(it))
+                .collect(),
             ..IamAccount::default()
         }
+    }
+
+    fn provider(&self, provider: &OidcProvider) -> Option<(String, IamProvider)> {
+        let (partition, id, name) = (&self.partition, &self.id, provider.name().ok()?);
+        let client_ids = provider.client_ids.clone();
+        let provider = IamProvider {
+            arn: format!("arn:{partition}:iam::{id}:oidc-provider/{name}"),
+            client_ids: client_ids.unwrap_or_else(|| vec!["sts.amazonaws.com".into()]),
+            ..IamProvider::default()
+        };
+        Some((name.to_owned(), provider))
     }
 
     fn user(&self, user: &User) -> Entity {

@@ -28,6 +28,7 @@ pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
         if !accounts.insert(id) {
             return Err(wrong(format!("duplicate account {id}")));
         }
+        check_providers(seed, index)?;
     }
     if seed.keys.len() > KEYS {
         let what = format!("{} keys are more than the limit of {KEYS}", seed.keys.len());
@@ -61,6 +62,26 @@ pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
                 ));
             }
         }
+    }
+    Ok(())
+}
+
+fn check_providers(seed: &Seed, account: usize) -> Result<(), MistakeAt> {
+    let mut names = BTreeSet::new();
+    for (index, provider) in seed.accounts[account].oidc_providers.iter().enumerate() {
+        let (account, index) = (account.to_string(), index.to_string());
+        let wrong = |field: &str, what| {
+            let path = ["accounts", &account, "oidc_providers", &index, field];
+            (path.map(String::from).to_vec(), what)
+        };
+        if seed.version < VERSION_WITH_SHARED_KEYS {
+            let what = format!("`oidc_providers` needs version {VERSION_WITH_SHARED_KEYS}");
+            return Err(wrong("url", what));
+        }
+        if !names.insert(provider.name().map_err(|what| wrong("url", what))?) {
+            return Err(wrong("url", format!("duplicate provider {}", provider.url)));
+        }
+        provider.keys().map_err(|what| wrong("jwks", what))?;
     }
     Ok(())
 }

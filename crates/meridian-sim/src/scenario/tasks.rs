@@ -31,7 +31,8 @@ impl World {
                 self.call_begins(id, &region, node, call);
                 return None;
             }
-            Task::Advance(span) => match self.time_moves(span) {
+            // Simulated clients have no sessions.
+            Task::Advance { by, .. } => match self.time_moves(by) {
                 Ok(lasting) => return Some((id, lasting)),
                 Err(ending) => ending,
             },

@@ -25,7 +25,7 @@ enum ClockCommand {
     /// Advance the clock of every region
     ///
     /// Deletions, expirations and automatic rotations that become due take effect. The clock cannot
-    /// be set back.
+    /// be set back. STS sessions expire too, unless you pass --keep-sessions.
     Advance {
         /// Time to add, in whole seconds or more, such as 12h or 400d
         #[arg(value_name = "DURATION", value_parser = meridian_input::duration::parse)]
@@ -33,6 +33,9 @@ enum ClockCommand {
         /// Advance only this region
         #[arg(long, value_name = "REGION")]
         region: Option<String>,
+        /// Do not count this time toward the expiry of STS sessions
+        #[arg(long)]
+        keep_sessions: bool,
     },
     /// Show the time of every region
     Show,
@@ -42,7 +45,11 @@ pub async fn run(args: ClockArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
     let cluster = args.client.connect().await?;
     let regions = match args.command {
-        ClockCommand::Advance { by, region } => {
+        ClockCommand::Advance {
+            by,
+            region,
+            keep_sessions,
+        } => {
             anyhow::ensure!(
                 by.as_secs() > 0,
                 "the clock advances in whole seconds, so the duration must be at least 1s"
@@ -50,10 +57,25 @@ pub async fn run(args: ClockArgs) -> anyhow::Result<()> {
             let request = AdvanceClockRequest {
                 seconds: by.as_secs(),
                 region,
+                keep_sessions,
             };
+            if keep_sessions {
+                // An earlier release would ignore the field, and an advance cannot be undone.
+                let probe = AdvanceClockRequest {
+                    seconds: 0,
+                    ..request.clone()
+                };
+                anyhow::ensure!(
+                    cluster.advance_clock(probe).await?.sessions_kept(),
+                    "the cluster is an earlier release, which does not support --keep-sessions"
+                );
+            }
             let regions = cluster.advance_clock(request).await?.regions;
-            let whole = Duration::from_secs(by.as_secs());
-            console.say(format!("advanced the clock by {}", span::show(whole)));
+            let by = span::show(Duration::from_secs(by.as_secs()));
+            console.say(format!("advanced the clock by {by}"));
+            if !keep_sessions {
+                console.say(format!("any STS session with less than {by} left has expired; --keep-sessions prevents that"));
+            }
             regions
         }
         ClockCommand::Show => cluster.get_clock(GetClockRequest {}).await?.regions,

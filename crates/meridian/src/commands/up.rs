@@ -176,6 +176,7 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
             .nodes_per_region
             .unwrap_or(DEFAULT_NODES_PER_REGION),
         allow_reset: args.allow_reset,
+        cluster_secret: None,
         profile: args.cluster.profile.first().copied(),
         settings: ClusterSettings {
             listen: Some(listen),

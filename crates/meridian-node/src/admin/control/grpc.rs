@@ -122,6 +122,14 @@ impl Control for ControlService {
         respond(members::change(&self.directory, &node.region, node.id, Change::Remove(true)).await)
     }
 
+    async fn create_role_session(
+        &self,
+        request: Request<v1::CreateRoleSessionRequest>,
+    ) -> RpcResult<v1::RoleSession> {
+        let role = request.into_inner().role;
+        respond(self.iam.create_role_session(&role, false).await)
+    }
+
     async fn list_requests(
         &self,
         request: Request<v1::ListRequestsRequest>,

@@ -12,7 +12,6 @@ use meridian_proto::{FaultKind, v1};
 use crate::fault::node;
 use crate::faults::ACTIVE_FAULTS_MAX;
 use crate::leader::region_of_leader;
-use crate::service::STS_AND_IAM_ERRORS;
 use crate::{At, Effect, Fault, Service, When};
 
 /// What any service of AWS answers that is down, KMS too.
@@ -70,11 +69,11 @@ pub enum FaultError {
     /// STS and IAM have no such error code.
     #[error(
         "{0:?} is not an error code of STS or IAM; set a status code, or use {UNAVAILABLE}, {known}",
-        known = STS_AND_IAM_ERRORS.map(|it| it.0).join(", ")
+        known = codes(Service::Sts)
     )]
     UnknownIamCode(String),
     /// AWS KMS has no such error code.
-    #[error("{0:?} is not an error code of AWS KMS; use one of {known}", known = codes())]
+    #[error("{0:?} is not an error code of AWS KMS; use one of {known}", known = codes(Service::Kms))]
     UnknownCode(String),
     /// An HTTP status that is no error.
     #[error("the HTTP status code must be between 400 and 599, not {0}")]
@@ -392,8 +391,10 @@ fn places_of(effect: &str) -> String {
     kinds.map(|kind| kind.place).collect::<Vec<_>>().join(", ")
 }
 
-fn codes() -> String {
-    let codes = ErrorCode::ALL.iter().map(|code| code.name());
+fn codes(service: Service) -> String {
+    let modelled = ErrorCode::ALL.iter().filter(|_| service == Service::Kms);
+    let others = service.errors().into_iter().map(|it| it.0);
+    let codes = modelled.map(|code| code.name()).chain(others);
     codes.collect::<Vec<_>>().join(", ")
 }
 

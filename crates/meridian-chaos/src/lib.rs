@@ -7,6 +7,7 @@
 //! is no clock and no randomness here: the time and the [`Odds`] come in as arguments.
 
 mod action;
+mod authentication_error;
 mod calls;
 mod check;
 mod condition;
@@ -29,6 +30,7 @@ mod service;
 mod staleness;
 mod words;
 
+pub use authentication_error::AuthenticationError;
 pub use calls::{CallEffects, IncomingCall, Stage};
 pub use check::{FaultError, Nodes, UNAVAILABLE};
 pub use condition::{Condition, ProposalFate};

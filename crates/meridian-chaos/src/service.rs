@@ -4,14 +4,18 @@ use meridian_kms::iam::{IAM_OPERATIONS, STS_OPERATIONS};
 use meridian_kms::{Operation, WATCH_KEY_SET};
 use meridian_proto::v1::{Calls, Refuse};
 
-use crate::FaultError;
+use crate::{AuthenticationError, FaultError};
 
-/// The errors of STS and IAM that a fault can inject without a status code.
-pub(crate) const STS_AND_IAM_ERRORS: [(&str, u32); 10] = [
+/// The errors of STS and IAM that a fault can inject without a status code, besides those of
+/// authentication.
+const STS_AND_IAM_ERRORS: [(&str, u32); 13] = [
     ("AccessDenied", 403),
     ("ConcurrentModification", 409),
-    ("ExpiredToken", 403),
+    ("ExpiredTokenException", 400),
+    ("IDPCommunicationError", 400),
+    ("IDPRejectedClaim", 403),
     ("InternalFailure", 500),
+    ("InvalidIdentityToken", 400),
     ("LimitExceeded", 409),
     ("NoSuchEntity", 404),
     ("RegionDisabledException", 403),
@@ -65,11 +69,21 @@ impl Service {
         }
     }
 
+    /// Its error codes with their HTTP status, except those of KMS's own model.
+    pub(crate) fn errors(self) -> Vec<(&'static str, u32)> {
+        let common = AuthenticationError::ALL.into_iter();
+        match self {
+            Service::Kms => common.map(|it| (it.kms_code, 400)).collect(),
+            Service::Sts | Service::Iam => STS_AND_IAM_ERRORS
+                .into_iter()
+                .chain(common.map(|it| it.query))
+                .collect(),
+        }
+    }
+
     /// The HTTP status of an injected error, unless KMS's usual one applies.
     pub(crate) fn status_of(self, refuse: &Refuse) -> Option<u32> {
-        let known = STS_AND_IAM_ERRORS
-            .iter()
-            .find(|it| self != Service::Kms && it.0 == refuse.code);
+        let known = self.errors().into_iter().find(|it| it.0 == refuse.code);
         refuse.status_code.or(known.map(|it| it.1))
     }
 }

@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use meridian_chaos::AuthenticationError;
 use meridian_chaos::explain::RequestEnd;
 use meridian_kms::{ErrorCode, KmsError, Reason};
 
@@ -122,7 +123,13 @@ impl CallError {
             CallError::Timeout { definite: false } => {
                 "The region did not answer in time. The request may have taken effect."
             }
-            CallError::Injected { .. } => REFUSED_BY_FAULT,
+            CallError::Injected {
+                code: "Throttling" | "ThrottlingException",
+                ..
+            } => THROTTLED_BY_FAULT,
+            CallError::Injected { code, .. } => {
+                AuthenticationError::find(code).map_or(REFUSED_BY_FAULT, |it| it.message)
+            }
             CallError::Reset => "The connection was reset. The request may have taken effect.",
             CallError::Unavailable { message, .. } | CallError::Internal(message) => message,
         }))

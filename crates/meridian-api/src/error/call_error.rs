@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 use http::StatusCode;
+use meridian_chaos::AuthenticationError;
 use meridian_kms::ErrorCode;
 pub use meridian_serving::CallError;
 use tonic::metadata::MetadataValue;
@@ -57,6 +58,7 @@ fn grpc_code(error: &CallError) -> Code {
             404 => Code::NotFound,
             429 => Code::ResourceExhausted,
             500.. => Code::Unavailable,
+            _ if AuthenticationError::find(code).is_some() => Code::Unauthenticated,
             _ => ErrorCode::from_name(code).map_or(Code::InvalidArgument, kms_grpc_code),
         },
     }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use http::StatusCode;
+use meridian_chaos::AuthenticationError;
 use meridian_iam::TokenError;
 use meridian_iam::signature::SignatureError;
 use meridian_proto::SerializationError;
@@ -59,17 +60,17 @@ impl ProtocolError {
             ProtocolError::RequestEntityTooLarge => {
                 Some("The request body is larger than the limit of 1 MiB.")
             }
-            ProtocolError::MissingAuthenticationToken => Some("Missing Authentication Token"),
+            ProtocolError::MissingAuthenticationToken => {
+                Some(AuthenticationError::MISSING_TOKEN.message)
+            }
             ProtocolError::IncompleteSignature(message) => Some(message),
             ProtocolError::UnrecognizedClient => {
-                Some("The security token included in the request is invalid.")
+                Some(AuthenticationError::UNRECOGNIZED_CLIENT.message)
             }
             ProtocolError::IamUnavailable => {
                 Some("The access key cannot be checked while the region is down or catching up.")
             }
-            ProtocolError::ExpiredToken => {
-                Some("The security token included in the request is expired")
-            }
+            ProtocolError::ExpiredToken => Some(AuthenticationError::EXPIRED_TOKEN.message),
             ProtocolError::InvalidSignature(message) => Some(message),
             ProtocolError::Serialization(error) => error.message.as_deref(),
         }

@@ -1,6 +1,6 @@
 //! Mistakes in the tests and test faults of a scenario.
 
-use meridian_chaos::{At, Fault, Nodes, Service, UNAVAILABLE};
+use meridian_chaos::{At, AuthenticationError, Fault, Nodes, Service, UNAVAILABLE};
 use meridian_kms::{ErrorCode, Operation, RegionName};
 use meridian_proto::v1;
 
@@ -98,7 +98,8 @@ fn operation(name: &str) -> Result<(), String> {
 }
 
 fn error_code(code: &str) -> Result<(), String> {
-    match code == UNAVAILABLE || ErrorCode::from_name(code).is_some() {
+    let is_common = AuthenticationError::find(code).is_some_and(|it| it.kms_code == code);
+    match code == UNAVAILABLE || is_common || ErrorCode::from_name(code).is_some() {
         true => Ok(()),
         false => Err(format!(
             "{code:?} is not an error code of AWS KMS, such as ThrottlingException"

@@ -63,7 +63,7 @@ async function acquire({ regions, seedFile, endpoint, reuse }) {
  * @returns {Promise<Lease>}
  */
 async function fromHarness(harness, { regions, seedFile }) {
-  const lease = await send('POST', `${harness}/clusters`, { regions, seed_file: seedFile })
+  const lease = await send('POST', `${harness}/clusters?pid=${process.pid}`, { regions, seed_file: seedFile })
   return {
     endpoint: lease.endpoint,
     regions: lease.regions,

@@ -9,6 +9,7 @@ mod capture;
 pub(crate) mod env;
 pub(crate) mod env_var;
 pub(crate) mod isolate;
+pub(crate) mod moto;
 mod process;
 pub(crate) mod project_file;
 

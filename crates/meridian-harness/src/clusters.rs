@@ -1,5 +1,6 @@
 //! The clusters that a run starts: the shared one, and those that single tests lease.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -8,12 +9,13 @@ use anyhow::Context;
 use futures::FutureExt;
 use meridian_emulators::reset::reset_others;
 use meridian_judge::call::BYSTANDER;
-use meridian_kms::RegionName;
+use meridian_kms::{AccountId, RegionName};
 use meridian_node::{
     CallInterceptor, ClusterSettings, Interception, RunningCluster, Snapshot, UpOptions, Verdict,
 };
 use meridian_scenario::Scenario;
-use meridian_scenario::seed::Seed;
+use meridian_scenario::seed::{Authorization, Seed};
+use rustix::process::{Pid, test_kill_process};
 use serde::Deserialize;
 use tokio::sync::{Mutex, RwLock};
 
@@ -21,6 +23,7 @@ use crate::app::aws_proxy::AwsProxy;
 use crate::app::{AppEnv, AppOptions};
 use crate::connection::Connection;
 use crate::event::OnEvent;
+use crate::missed_faults::MissedFaults;
 use crate::shared_faults::SharedFaults;
 use crate::timeline::call_triggers::CallTriggers;
 use crate::tracer::Tracer;
@@ -33,6 +36,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct LeaseRequest {
     regions: Option<Vec<String>>,
     seed_file: Option<PathBuf>,
+    /// Starts with the keys that the cluster at this endpoint has now.
+    copy_of: Option<String>,
 }
 
 /// One started cluster.
@@ -46,6 +51,8 @@ pub(crate) struct Member {
     pub history: PathBuf,
     pub seed: Option<Arc<Seed>>,
     request: LeaseRequest,
+    /// For a copy of another cluster, the regions whose secrets it has.
+    copied_regions: Option<Vec<RegionName>>,
     /// Empty once the cluster has stopped.
     running: RwLock<Option<RunningCluster>>,
     _proxy: Option<AwsProxy>,
@@ -61,6 +68,7 @@ pub(crate) struct Launcher {
     pub faults: Arc<Mutex<SharedFaults>>,
     pub triggers: Arc<CallTriggers>,
     pub tracer: Option<Arc<Tracer>>,
+    pub missed_faults: Arc<MissedFaults>,
     pub on_event: OnEvent,
 }
 
@@ -74,6 +82,9 @@ struct Pool {
     members: Vec<Arc<Member>>,
     /// The numbers of clusters that were given back and reset.
     idle: Vec<usize>,
+    /// The process that leased each cluster last. Its clients may still have that endpoint, so no
+    /// other process gets the cluster while it runs.
+    owners: BTreeMap<usize, Option<Pid>>,
     /// What new clusters start from.
     snapshot: Option<Arc<Snapshot>>,
 }
@@ -86,17 +97,14 @@ impl Clusters {
             ..Pool::default()
         });
         let clusters = Clusters { launcher, pool };
-        let shared = clusters.lease(LeaseRequest::default()).await?;
+        let shared = clusters.lease(LeaseRequest::default(), None).await?;
         Ok((clusters, shared))
     }
 
     /// Lets leased clusters start with the keys that the shared cluster has now.
     pub async fn snapshot_shared(&self) -> anyhow::Result<()> {
         let mut pool = self.pool.lock().await;
-        let shared = pool.members[0].clone();
-        let running = shared.running.read().await;
-        let snapshot = running.as_ref().context(STOPPED)?.snapshot().await?;
-        pool.snapshot = Some(Arc::new(snapshot));
+        pool.snapshot = Some(pool.members[0].snapshot().await?);
         Ok(())
     }
 
@@ -108,24 +116,55 @@ impl Clusters {
         }
     }
 
-    /// A clean cluster: an idle one that fits, or else a new one.
-    pub async fn lease(&self, request: LeaseRequest) -> anyhow::Result<Arc<Member>> {
+    /// An idle cluster that fits, or else a new one.
+    pub async fn lease(
+        &self,
+        request: LeaseRequest,
+        owner: Option<Pid>,
+    ) -> anyhow::Result<Arc<Member>> {
         let mut pool = self.pool.lock().await;
-        let fits = |number: &usize| pool.members[*number].request == request;
-        if let Some(index) = pool.idle.iter().position(fits) {
-            let number = pool.idle.swap_remove(index);
-            return Ok(pool.members[number].clone());
+        let copy = pool.copy_for(&request).await?;
+        let member = if let Some(idle) = pool.take_idle(&request, copy.as_deref(), owner) {
+            if let Some(copy) = &copy {
+                idle.reset_to(copy).await?;
+            }
+            idle
+        } else {
+            let (number, snapshot) = (pool.members.len(), copy.or(pool.snapshot.clone()));
+            let member = Arc::new(self.launcher.start(number, request, snapshot).await?);
+            pool.members.push(member.clone());
+            if number == 1 && !self.launcher.intercepts_from_start() {
+                self.launcher
+                    .intercept_calls(pool.members[0].interceptor().await?, 0);
+            }
+            member
+        };
+        pool.owners.insert(member.number, owner);
+        if member.number > 0 {
+            let (cluster, missed) = (member.interceptor().await?, &self.launcher.missed_faults);
+            missed.begin_lease(member.number, cluster, member.request.copy_of.is_some());
         }
-        let (number, snapshot) = (pool.members.len(), pool.snapshot.clone());
-        let member = Arc::new(self.launcher.start(number, request, snapshot).await?);
-        pool.members.push(member.clone());
         Ok(member)
+    }
+
+    /// Brings a copy up to date, unless it has had a request or lacks a region.
+    pub async fn refresh(&self, number: usize) -> anyhow::Result<()> {
+        if self.launcher.missed_faults.is_leased_and_unused(number) {
+            let pool = self.pool.lock().await;
+            let member = &pool.members[number];
+            let copy = pool.copy_for(&member.request).await?;
+            if let Some(copy) = copy.filter(|it| member.copied_regions == Some(it.regions())) {
+                member.reset_to(&copy).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Resets a leased cluster, and keeps it for the next lease.
     pub async fn release(&self, number: usize) -> anyhow::Result<()> {
         let is_leased = number > 0 && !self.pool.lock().await.idle.contains(&number);
         anyhow::ensure!(is_leased, "cluster {number} is not leased");
+        self.launcher.missed_faults.end_lease(number);
         self.reset(number).await?;
         self.pool.lock().await.idle.push(number);
         Ok(())
@@ -150,9 +189,63 @@ impl Clusters {
     }
 }
 
+impl Pool {
+    async fn copy_for(&self, request: &LeaseRequest) -> anyhow::Result<Option<Arc<Snapshot>>> {
+        let Some(endpoint) = &request.copy_of else {
+            return Ok(None);
+        };
+        let source = self.members.iter().find(|it| it.endpoint == *endpoint);
+        let source = source.with_context(|| format!("{endpoint} is not a cluster of this run"))?;
+        anyhow::ensure!(
+            source.request.seed_file == request.seed_file,
+            "the cluster at {endpoint} has another seed file"
+        );
+        source.snapshot().await.map(Some)
+    }
+
+    fn take_idle(
+        &mut self,
+        request: &LeaseRequest,
+        copy: Option<&Snapshot>,
+        owner: Option<Pid>,
+    ) -> Option<Arc<Member>> {
+        let copied_regions = copy.map(Snapshot::regions);
+        let find = |accepts: &dyn Fn(Option<Pid>) -> bool| {
+            self.idle.iter().position(|number| {
+                let member = &self.members[*number];
+                member.request == *request
+                    && member.copied_regions == copied_regions
+                    && accepts(self.owners.get(number).copied().flatten())
+            })
+        };
+        let has_ended = |last: Option<Pid>| last.is_none_or(|it| test_kill_process(it).is_err());
+        let index = find(&|last| last == owner).or_else(|| find(&has_ended))?;
+        Some(self.members[self.idle.swap_remove(index)].clone())
+    }
+}
+
 const STOPPED: &str = "the run has ended";
 
 impl Member {
+    async fn snapshot(&self) -> anyhow::Result<Arc<Snapshot>> {
+        let running = self.running.read().await;
+        Ok(Arc::new(
+            running.as_ref().context(STOPPED)?.snapshot().await?,
+        ))
+    }
+
+    async fn reset_to(&self, snapshot: &Snapshot) -> anyhow::Result<()> {
+        let running = self.running.read().await;
+        let cluster = running.as_ref().context(STOPPED)?;
+        cluster.set_origin(snapshot);
+        cluster.reset().await
+    }
+
+    async fn interceptor(&self) -> anyhow::Result<CallInterceptor> {
+        let running = self.running.read().await;
+        Ok(running.as_ref().context(STOPPED)?.interceptor())
+    }
+
     /// Judges the history once the regions agree or the timeout has passed, and stops the cluster.
     /// Also returns how often each kind of fault had an effect.
     pub async fn finish(
@@ -191,7 +284,10 @@ impl Launcher {
             .record
             .get_or_insert(directory.join("history.jsonl"))
             .clone();
-        settings.from = snapshot.filter(|_| request.seed_file.is_none());
+        let copy = snapshot.as_deref().filter(|_| request.copy_of.is_some());
+        let copied_regions = copy.map(Snapshot::regions);
+        settings.from =
+            snapshot.filter(|_| request.seed_file.is_none() || request.copy_of.is_some());
         settings.seed_file = request.seed_file.clone().or(settings.seed_file);
         let options = self.up_options(&request, settings)?;
         let seed = options.read_seed()?;
@@ -208,6 +304,7 @@ impl Launcher {
         if let Some(seed) = &seed {
             env.add_seeded_keys(seed);
         }
+        env.insert("MERIDIAN_IDENTITIES", self.identities(seed.as_ref()));
         let proxy = match self.app.as_aws {
             true => Some(AwsProxy::start(&endpoint, &[], self.on_event.clone()).await?),
             false => None,
@@ -215,7 +312,9 @@ impl Launcher {
         env.set.extend(proxy.iter().flat_map(AwsProxy::variables));
 
         cluster.interceptor().set_seed(self.scenario.seed);
-        self.intercept_calls(cluster.interceptor(), number);
+        if number > 0 || self.intercepts_from_start() {
+            self.intercept_calls(cluster.interceptor(), number);
+        }
         let faults = Arc::downgrade(&self.faults);
         cluster.after_reset(Arc::new(move || {
             let faults = faults.upgrade();
@@ -238,16 +337,35 @@ impl Launcher {
             history,
             seed: seed.map(Arc::new),
             request,
+            copied_regions,
             running: RwLock::new(Some(cluster)),
             _proxy: proxy,
         })
     }
 
-    /// Shows the application's calls to the timeline and then to the tracer, if either needs them.
-    fn intercept_calls(&self, cluster: CallInterceptor, number: usize) {
-        if self.triggers.is_empty() && self.tracer.is_none() {
-            return;
+    /// Tells the plugin for moto whether the run depends on who sends a request.
+    fn identities(&self, seed: Option<&Seed>) -> &'static str {
+        let has_principals =
+            |it: &Seed| it.authorization == Authorization::Enforced || !it.accounts.is_empty();
+        let has_keys =
+            seed.is_some() || self.settings.from.is_some() || !self.scenario.keys.is_empty();
+        if seed.is_some_and(has_principals) {
+            "defined"
+        } else if has_keys || self.settings.default_account != AccountId::default() {
+            "account"
+        } else {
+            "unused"
         }
+    }
+
+    /// Otherwise the shared cluster's calls are intercepted only from the first lease on.
+    fn intercepts_from_start(&self) -> bool {
+        !self.triggers.is_empty() || self.tracer.is_some()
+    }
+
+    /// Shows the application's calls to the timeline and then to the tracer.
+    fn intercept_calls(&self, cluster: CallInterceptor, number: usize) {
+        let missed_faults = Arc::downgrade(&self.missed_faults);
         // The tracer holds the cluster, which must not hold the tracer.
         let (triggers, tracer) = (
             self.triggers.clone(),
@@ -257,11 +375,15 @@ impl Launcher {
             tracer.add_cluster(number, cluster.clone());
         }
         cluster.before_each_call(Arc::new(move |call| {
+            let is_application = call.invocation.as_deref() != Some(BYSTANDER);
+            if let Some(missed_faults) = missed_faults.upgrade().filter(|_| is_application) {
+                missed_faults.record_request(number);
+            }
             let held = triggers.hold(number, &call);
             let tracer = tracer.as_ref().and_then(Weak::upgrade);
             async move {
                 held.await;
-                match tracer.filter(|_| call.invocation.as_deref() != Some(BYSTANDER)) {
+                match tracer.filter(|_| is_application) {
                     Some(tracer) => tracer.intercept(number, call).await,
                     None => Interception::default(),
                 }

@@ -6,11 +6,12 @@ use meridian_analysis::FaultImpact;
 use meridian_chaos::{At, Profile, short_key_name};
 use meridian_proto::v1::Fault;
 use meridian_scenario::{
-    Action, Bindings, CallEnd, Ending, Step, StepRecord, TestEffect, TestFault, Trigger,
+    Action, Bindings, CallEnd, Ending, Scenario, Step, StepRecord, TestEffect, TestFault, Trigger,
 };
 use serde::Serialize;
 
 use crate::histories::Analysis;
+use crate::missed_faults::Missed;
 use crate::plan::Plan;
 use crate::timeline::CallTriggers;
 use crate::trace::Trace;
@@ -53,6 +54,32 @@ impl FaultCounts {
     }
 }
 
+/// The faults that the run injects, as opposed to the application.
+pub(crate) struct PlannedFaults {
+    timeline_ids: BTreeSet<String>,
+}
+
+impl PlannedFaults {
+    pub fn of(scenario: &Scenario) -> PlannedFaults {
+        let ids = scenario
+            .timeline
+            .iter()
+            .filter_map(|step| match &step.action {
+                Action::Fault { fault, .. } => Some(fault.id.clone()),
+                _ => None,
+            });
+        PlannedFaults {
+            timeline_ids: ids.collect(),
+        }
+    }
+
+    pub fn contains(&self, id: &str) -> bool {
+        self.timeline_ids.contains(id)
+            || id.starts_with(FAULT_ID_PREFIX)
+            || Profile::of_fault(id).is_some()
+    }
+}
+
 /// What is known about a finished run.
 pub(crate) struct FaultEvidence<'a> {
     pub plan: &'a Plan,
@@ -61,6 +88,7 @@ pub(crate) struct FaultEvidence<'a> {
     pub bindings: &'a Bindings,
     pub triggers: &'a CallTriggers,
     pub trace: &'a Trace,
+    pub missed: &'a Missed,
 }
 
 impl FaultEvidence<'_> {
@@ -70,18 +98,10 @@ impl FaultEvidence<'_> {
         let timeline = &self.plan.scenario.timeline;
         let steps = timeline.iter().enumerate();
         let planned = steps.filter_map(|(index, step)| self.of_step(index, step));
-        let planned_ids: BTreeSet<&str> = timeline
-            .iter()
-            .filter_map(|step| match &step.action {
-                Action::Fault { fault, .. } => Some(fault.id.as_str()),
-                _ => None,
-            })
-            .collect();
+        let planned_faults = PlannedFaults::of(&self.plan.scenario);
         let mut by_kind: BTreeMap<&str, FaultCounts> = BTreeMap::new();
         for fault in &self.analysis.application.faults {
-            let is_planned =
-                planned_ids.contains(fault.id.as_str()) || fault.id.starts_with(FAULT_ID_PREFIX);
-            if !is_planned && Profile::of_fault(&fault.id).is_none() {
+            if !planned_faults.contains(&fault.id) {
                 by_kind.entry(&fault.kind).or_default().add(fault);
             }
         }
@@ -89,7 +109,7 @@ impl FaultEvidence<'_> {
             fault: format!("{kind} (injected by the application)"),
             began: true,
             counts,
-            warning: None,
+            warning: self.missed.warning(kind),
         });
         let test_faults = self.plan.scenario.test_faults.iter().enumerate();
         let test_faults = test_faults.map(|(index, fault)| self.of_test_fault(index, fault));

@@ -4,10 +4,12 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use anyhow::Context;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
+use axum::http::{StatusCode, Uri};
 use axum::routing::{delete, post};
 use axum::{Json, Router};
+use rustix::process::Pid;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -30,6 +32,7 @@ impl LeaseServer {
             .route("/clusters", post(lease))
             .route("/clusters/{id}", delete(release))
             .route("/clusters/{id}/reset", post(reset))
+            .route("/clusters/{id}/refresh", post(refresh))
             .with_state(clusters);
         let mut server = JoinSet::new();
         server.spawn(axum::serve(listener, Router::new().nest(&prefix, routes)).into_future());
@@ -54,13 +57,20 @@ async fn respond(work: impl Future<Output = anyhow::Result<Value>> + Send + 'sta
     }
 }
 
-async fn lease(State(clusters): State<Arc<Clusters>>, body: String) -> Response {
+async fn lease(State(clusters): State<Arc<Clusters>>, uri: Uri, body: String) -> Response {
     respond(async move {
         let request = match body.is_empty() {
             true => LeaseRequest::default(),
             false => serde_json::from_str(&body)?,
         };
-        let member = clusters.lease(request).await?;
+        // It is not in the body, where earlier releases reject unknown members.
+        let pid = uri.query().and_then(|it| it.strip_prefix("pid="));
+        let pid = pid
+            .map(str::parse::<u32>)
+            .transpose()
+            .context("invalid pid")?;
+        let owner = pid.and_then(|it| Pid::from_raw(it.try_into().ok()?));
+        let member = clusters.lease(request, owner).await?;
         Ok(json!({
             "id": member.number.to_string(),
             "endpoint": member.endpoint,
@@ -73,6 +83,10 @@ async fn lease(State(clusters): State<Arc<Clusters>>, body: String) -> Response 
 
 async fn release(State(clusters): State<Arc<Clusters>>, Path(id): Path<usize>) -> Response {
     respond(async move { clusters.release(id).await.map(|()| json!({})) }).await
+}
+
+async fn refresh(State(clusters): State<Arc<Clusters>>, Path(id): Path<usize>) -> Response {
+    respond(async move { clusters.refresh(id).await.map(|()| json!({})) }).await
 }
 
 async fn reset(State(clusters): State<Arc<Clusters>>, Path(id): Path<usize>) -> Response {

@@ -38,7 +38,8 @@ pub struct RunResult {
     pub application: Application,
     /// A case for each limit.
     pub limits: Vec<Case>,
-    /// A case for each step of the scenario that expects something.
+    /// A case for each step of the scenario that expects something, and for each kind of fault that
+    /// a test injected into a cluster that it did not use.
     pub steps: Vec<Case>,
     pub faults: Vec<FaultResult>,
     /// The scenario's keys with their IDs.

@@ -15,7 +15,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::app::isolate::{has_loaded, inject_plugin};
 use crate::app::launchers::Launchers;
-use crate::app::{AppEnv, env_var, original_limits};
+use crate::app::{AppEnv, env_var, moto, original_limits};
 use crate::clusters::{Clusters, Launcher, Member};
 use crate::connection::Connection;
 use crate::control::Control;
@@ -26,10 +26,11 @@ use crate::fault_results::FaultEvidence;
 use crate::histories::{Analysis, Histories};
 use crate::lease_server::LeaseServer;
 use crate::limits;
+use crate::missed_faults::MissedFaults;
 use crate::plan::{Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::shared_faults::SharedFaults;
-use crate::test_runner::{Plugins, RunnerFiles};
+use crate::test_runner::{Plugins, RunnerFiles, install_python_plugins};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
 use crate::trace::Trace;
 use crate::tracer::Tracer;
@@ -54,6 +55,7 @@ pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Re
         let runner = Runner {
             plan,
             control,
+            missed_faults: Arc::new(MissedFaults::new(&plan.scenario)),
             triggers,
             faults: Arc::default(),
             launchers: Arc::new(Launchers::of(&plan.command)),
@@ -73,6 +75,7 @@ type HeldCalls = mpsc::UnboundedReceiver<HeldCall>;
 struct Runner<'a> {
     plan: &'a Plan,
     control: &'a Control,
+    missed_faults: Arc<MissedFaults>,
     triggers: Arc<CallTriggers>,
     faults: Arc<Mutex<SharedFaults>>,
     launchers: Arc<Launchers>,
@@ -128,6 +131,7 @@ impl Runner<'_> {
             faults: self.faults.clone(),
             triggers: self.triggers.clone(),
             tracer: tracer.clone(),
+            missed_faults: self.missed_faults.clone(),
             on_event: self.control.on_event.clone(),
         });
         let (clusters, shared) = self.unless_interrupted(0, start).await?;
@@ -152,6 +156,7 @@ impl Runner<'_> {
             let trace = tracer.as_ref().map(|it| it.finish()).unwrap_or_default();
             let requests = self.control.interrupt.count().min(1);
             let isolate_plugin_loaded = has_loaded(directory.path());
+            let moto_warning = moto::reset_warning(directory.path());
             let judge = self.judge(&clusters, timeline, directory, trace);
             let mut result = self.unless_interrupted(requests, judge).await?;
             result.traffic = traffic.take();
@@ -161,6 +166,9 @@ impl Runner<'_> {
                 &self.launchers,
                 isolate_plugin_loaded,
             );
+            if result.command_failure().is_some() && !self.plan.app.isolate_tests {
+                result.setup_warnings.extend(moto_warning);
+            }
             Ok(result)
         };
         let judged = judged.await;
@@ -216,6 +224,7 @@ impl Runner<'_> {
         } else {
             env.set_default_region(&shared.regions);
         }
+        moto::ask_for_report(&mut env, directory);
         env.insert("MERIDIAN_HARNESS", &server.url);
         if let (None, Ok(program)) = (env_var(&["MERIDIAN_BIN"]), std::env::current_exe()) {
             env.insert("MERIDIAN_BIN", &program.to_string_lossy());
@@ -230,11 +239,12 @@ impl Runner<'_> {
     /// Runs the timeline, and ends all faults afterwards.
     async fn run_timeline(
         &self,
-        env: AppEnv,
+        mut env: AppEnv,
         clusters: Option<&Clusters>,
         held: HeldCalls,
         stalled: impl Future<Output = ()>,
     ) -> anyhow::Result<TimelineResult> {
+        let _plugins = install_python_plugins(&mut env)?;
         let shared = self.faults.lock().await.cluster(0);
         let names = self.plan.scenario.topology.regions.iter();
         let regions = names.map(|name| shared.client.region(name));
@@ -330,6 +340,7 @@ impl Runner<'_> {
         if timeline.exit.is_some_and(|it| it.failure().is_none()) {
             analysis.application.mark_errors_handled();
         }
+        let missed = self.missed_faults.finish();
         let evidence = FaultEvidence {
             plan: self.plan,
             steps: &timeline.steps,
@@ -337,6 +348,7 @@ impl Runner<'_> {
             bindings: &bindings,
             triggers: &self.triggers,
             trace: &trace,
+            missed: &missed,
         };
         let mut steps = step_cases(&outcome);
         // The first step of this name is the application, which has its own verdict.
@@ -344,6 +356,7 @@ impl Runner<'_> {
         if let (Some(index), false) = (application, scenario.run.is_empty()) {
             steps.remove(index);
         }
+        steps.extend(missed.failures());
         let keys = bindings.key_ids();
         RunResult {
             faults: evidence.results(),

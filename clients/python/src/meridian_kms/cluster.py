@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -27,6 +27,7 @@ from meridian_kms.environment import (
     user_environment,
     variables_of,
 )
+from meridian_kms.moto_routing import install, pin
 from meridian_kms.transport import CALL_S, send
 from meridian_kms.transport import signed as signed
 
@@ -46,6 +47,7 @@ class Fault:
         """Ends the fault. Does nothing if the fault has already ended."""
         path = f"/chaos/faults/{quote(self.id, safe='')}"
         self._cluster.request("DELETE", path, accept=(200, 404))
+        self._cluster._fault_ids.discard(self.id)
 
     def __enter__(self) -> Fault:
         return self
@@ -79,6 +81,10 @@ class Cluster:
         self._leased_variables: Variables | None = None
         self._may_reset = True
         self._on_stop = ExitStack()
+        self._lease_url: str | None = None
+        self._fault_ids: set[str] = set()
+        self._is_changed = False
+        self._on_new_key: Callable[[], None] = lambda: None
 
     @staticmethod
     def start(
@@ -127,13 +133,15 @@ class Cluster:
         """Returns a boto3 client for a region, by default the first."""
         credentials = {"aws_access_key_id": "test", "aws_secret_access_key": "test"}
         config = Config(proxies={}).merge(options.pop("config", None) or Config())
-        return boto3.client(
+        client = boto3.client(
             service,
             region_name=region or self.regions[0],
             endpoint_url=self.endpoint,
             config=config,
             **(credentials | options),
         )
+        pin(client)
+        return client
 
     @contextmanager
     def environment(self, *, real_aws: bool = False) -> Iterator[Variables]:
@@ -149,6 +157,8 @@ class Cluster:
                 warnings.warn(f"your real AWS credentials stay in effect: {error}", stacklevel=3)
             variables = dict.fromkeys(["AWS_ENDPOINT_URL_KMS", "MERIDIAN_ENDPOINT"], self.endpoint)
             variables["MERIDIAN_GRPC_TARGET"] = self.grpc_target
+        # This object's helpers use the cluster's default account.
+        install().uses_moto_account = False
         with overridden(variables):
             yield variables
 
@@ -160,6 +170,7 @@ class Cluster:
                 "unset the variable, or run `meridian reset`"
             )
         self.request("POST", "/reset")
+        self._fault_ids.clear()
 
     def now(self, region: str | None = None) -> datetime:
         """The time in a region, by default the first."""
@@ -196,7 +207,9 @@ class Cluster:
         flags += [f"--material={'random' if material is None else '/dev/stdin'}"]
         flags += [f"--alias={alias}"] if alias else []
         environment = os.environ | {"MERIDIAN_CLIENT": "fixture"}
-        return run_json(["key", "create", *flags], environment, material or b"")["key_id"]
+        key = run_json(["key", "create", *flags], environment, material or b"")["key_id"]
+        self._on_new_key()
+        return key
 
     def wait_until_regions_agree(self, timeout: float = 30.0) -> None:
         """Waits until all regions are in sync. Raises `MeridianError` after `timeout` seconds."""
@@ -208,7 +221,9 @@ class Cluster:
     def fault(self, **fault: Any) -> Fault:
         """Injects any fault, in the JSON format of `POST /chaos/faults`:
         `fault(link={"from": "us-east-1", "to": "eu-west-1"}, cut={})`."""
-        return Fault(self, self.request("POST", "/chaos/faults", fault)["id"])
+        fault_id = self.request("POST", "/chaos/faults", fault)["id"]
+        self._fault_ids.add(fault_id)
+        return Fault(self, fault_id)
 
     def cut(self, one: str, other: str) -> Fault:
         """Partitions the network between two regions or nodes. Clients can still reach both."""
@@ -249,12 +264,19 @@ class Cluster:
     def heal(self) -> None:
         """Ends all faults."""
         self.request("DELETE", "/chaos/faults")
+        self._fault_ids.clear()
 
     def request(
         self, method: str, path: str, document: Any = None, accept: Sequence[int] = (200,)
     ) -> Any:
         """Calls one of the cluster's own HTTP routes, and returns the JSON response."""
+        self._is_changed |= method != "GET"
         return send(method, self.endpoint + path, document, accept)
+
+    def _refresh_copy(self) -> None:
+        """Copies the other cluster again, unless that would undo what the test has done here."""
+        if not self._is_changed:
+            send("POST", f"{self._lease_url}/refresh")
 
 
 def _check_regions(regions: Sequence[str] | None) -> None:
@@ -268,15 +290,21 @@ def _region_or_node(name: str) -> dict[str, str]:
 
 @contextmanager
 def _leased(
-    harness: str, regions: Sequence[str] | None, seed_file: str | os.PathLike[str] | None
+    harness: str,
+    regions: Sequence[str] | None,
+    seed_file: str | os.PathLike[str] | None,
+    copy_of: str | None = None,
 ) -> Iterator[Cluster]:
     _check_regions(regions)
     seed_file = seed_file and os.path.abspath(seed_file)
-    wanted = {"regions": regions and list(regions), "seed_file": seed_file}
-    lease = send("POST", f"{harness}/clusters", {name: it for name, it in wanted.items() if it})
+    wanted = {"regions": regions and list(regions), "seed_file": seed_file, "copy_of": copy_of}
+    wanted = {name: it for name, it in wanted.items() if it}
+    lease = send("POST", f"{harness}/clusters?pid={os.getpid()}", wanted)
+    url = f"{harness}/clusters/{lease['id']}"
     try:
         cluster = Cluster(lease["regions"], lease["endpoint"])
         cluster._leased_variables = variables_of(lease["environment"])
+        cluster._lease_url = url
         yield cluster
     finally:
-        send("DELETE", f"{harness}/clusters/{lease['id']}")
+        send("DELETE", url)

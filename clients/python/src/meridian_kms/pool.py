@@ -38,6 +38,17 @@ class ClusterPool:
                 yield cluster
 
     @contextmanager
+    def copy_for_test(
+        self, endpoint: str, regions: Sequence[str] | None, seed_file: Path | None
+    ) -> Iterator[Cluster]:
+        """A cluster with the keys that the one at `endpoint` has now."""
+        harness = user_environment().get("MERIDIAN_HARNESS")
+        if not harness:
+            raise MeridianError("only `meridian test` and `meridian hunt` copy keys")
+        with _leased(harness, regions, seed_file, endpoint) as cluster:
+            yield cluster
+
+    @contextmanager
     def for_session(self, seed_file: Path | None) -> Iterator[Cluster]:
         """A cluster that no test gets from `for_test`, unless MERIDIAN_ENDPOINT names it."""
         user = user_environment()

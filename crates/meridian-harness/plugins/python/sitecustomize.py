@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 
 DIRECTORY = os.path.dirname(os.path.abspath(__file__))
 GRPC_CHANNELS = ("grpc._channel", "grpc.aio._channel")
+IS_TRACED = "MERIDIAN_TEST_EVENTS" in os.environ
+TRACED_MODULES = ("_pytest.config", "botocore.endpoint", *GRPC_CHANNELS) if IS_TRACED else ()
 
 
 def after_import(module: Any) -> None:
@@ -23,9 +25,13 @@ def after_import(module: Any) -> None:
         # PYTEST_PLUGINS would break a child process that has another PYTHONPATH.
         module.default_plugins += ("meridian_pytest",)
     elif module.__name__ == "botocore.handlers":
-        import meridian_botocore
+        import meridian_moto
 
-        meridian_botocore.announce_requests(module)
+        meridian_moto.install()
+        if IS_TRACED:
+            import meridian_botocore
+
+            meridian_botocore.announce_requests(module)
     elif module.__name__ == "botocore.endpoint":
         import meridian_botocore
 
@@ -41,13 +47,7 @@ def after_import(module: Any) -> None:
 
 
 class ImportHook:
-    MODULES = (
-        "_pytest.config",
-        "botocore.handlers",
-        "botocore.endpoint",
-        "tox.plugin.manager",
-        *GRPC_CHANNELS,
-    )
+    MODULES = ("botocore.handlers", "tox.plugin.manager", *TRACED_MODULES)
 
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: Any = None
@@ -68,7 +68,9 @@ class ImportHook:
 
 
 def run_shadowed_sitecustomize() -> None:
-    others = [it for it in sys.path if os.path.abspath(it) != DIRECTORY]
+    # Only later entries: in a nested run, an earlier one is another copy of this file.
+    paths = [os.path.abspath(it) for it in sys.path]
+    others = [it for it in paths[paths.index(DIRECTORY) :] if it != DIRECTORY]
     spec = PathFinder.find_spec("sitecustomize", others)
     if spec is not None and spec.loader is not None:
         from importlib.util import module_from_spec
@@ -77,8 +79,8 @@ def run_shadowed_sitecustomize() -> None:
         spec.loader.exec_module(module)
 
 
-if "MERIDIAN_TEST_EVENTS" in os.environ:
+if IS_TRACED:
     import meridian_events  # noqa: F401  It reads the environment before a test can change that.
 
-    sys.meta_path.insert(0, ImportHook())
+sys.meta_path.insert(0, ImportHook())
 run_shadowed_sitecustomize()

@@ -45,20 +45,24 @@ const FILES: &[(&str, &str)] = embed![
     "node/stack.cjs",
     "node/test-run.cjs",
     "node/vitest.cjs",
+    "run-test-binary.sh",
+];
+
+const PYTHON_FILES: &[(&str, &str)] = embed![
     "python/meridian_botocore.py",
     "python/meridian_events.py",
     "python/meridian_grpc.py",
+    "python/meridian_moto.py",
     "python/meridian_pytest.py",
     "python/meridian_stack.py",
     "python/meridian_tox.py",
     "python/sitecustomize.py",
-    "run-test-binary.sh",
 ];
 
 /// The targets for which Cargo is told to use the wrapper, after their architecture.
 const CARGO_TARGETS: [&str; 3] = ["UNKNOWN_LINUX_GNU", "UNKNOWN_LINUX_MUSL", "APPLE_DARWIN"];
 
-/// The plugins of all test runners. Several runs can share them.
+/// The plugins of the test runners, except for Python. Several runs can share them.
 pub struct Plugins {
     root: PathBuf,
     _directory: TempDir,
@@ -70,15 +74,7 @@ impl Plugins {
     /// # Errors
     /// A file cannot be written.
     pub async fn install(command: &[OsString]) -> anyhow::Result<Plugins> {
-        let directory = tempfile::tempdir_in(parent_directory(std::env::temp_dir()));
-        let directory = directory.context("creating a temporary directory")?;
-        // Tools for JavaScript neither transform files in a folder of this name, nor report on them.
-        let root = directory.path().join("node_modules");
-        for (name, text) in FILES {
-            let path = root.join(name);
-            std::fs::create_dir_all(path.parent().unwrap_or(&root))?;
-            std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
-        }
+        let (directory, root) = write_files(FILES)?;
         let wrapper = root.join("run-test-binary.sh");
         std::fs::set_permissions(wrapper, Permissions::from_mode(0o700))?;
         let names_maven = command
@@ -102,8 +98,6 @@ impl Plugins {
     pub(crate) fn add_to(&self, env: &mut AppEnv) {
         let path = |name: &str| self.root.join(name);
         let text = |name: &str| path(name).to_string_lossy().into_owned();
-        // It comes first, since Python loads only the first sitecustomize.
-        env.prepend("PYTHONPATH", ":", &text("python"));
         let preload = serde_json::Value::from(text("node/preload.cjs"));
         env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
         if path("java/classes").exists() {
@@ -124,6 +118,31 @@ impl Plugins {
             }
         }
     }
+}
+
+/// Makes Python load its plugins, as long as the returned directory exists. Every run needs them,
+/// also one without a trace.
+///
+/// # Errors
+/// A file cannot be written.
+pub fn install_python_plugins(env: &mut AppEnv) -> anyhow::Result<TempDir> {
+    let (directory, root) = write_files(PYTHON_FILES)?;
+    // It comes first, since Python loads only the first sitecustomize.
+    env.prepend("PYTHONPATH", ":", &root.join("python").to_string_lossy());
+    Ok(directory)
+}
+
+fn write_files(files: &[(&str, &str)]) -> anyhow::Result<(TempDir, PathBuf)> {
+    let directory = tempfile::tempdir_in(parent_directory(std::env::temp_dir()));
+    let directory = directory.context("creating a temporary directory")?;
+    // Tools for JavaScript neither transform files in a folder of this name, nor report on them.
+    let root = directory.path().join("node_modules");
+    for (name, text) in files {
+        let path = root.join(name);
+        std::fs::create_dir_all(path.parent().unwrap_or(&root))?;
+        std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
+    }
+    Ok((directory, root))
 }
 
 /// Maven, Go and Cargo split their settings at spaces, and Python its path at colons. There is no
@@ -162,6 +181,6 @@ mod tests {
     #[test]
     fn every_file_of_a_plugin_is_embedded() {
         let plugins = Path::new(env!("CARGO_MANIFEST_DIR")).join("plugins");
-        assert_eq!(FILES.len(), count_files(&plugins));
+        assert_eq!(FILES.len() + PYTHON_FILES.len(), count_files(&plugins));
     }
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_api::CallError;
+use meridian_api::{CallError, machine_now_ms};
 use meridian_chaos::Fault;
 use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
@@ -49,6 +49,13 @@ impl CallInterceptor {
     /// The cluster cannot have this fault.
     pub async fn add_fault(&self, fault: v1::Fault) -> Result<(), Status> {
         self.chaos.add(fault).await.map(drop)
+    }
+
+    /// The kinds of the active faults whose IDs pass the filter.
+    pub fn active_fault_kinds(&self, filter: &dyn Fn(&str) -> bool) -> Vec<&'static str> {
+        let faults = self.chaos.faults.current();
+        let active = faults.iter(machine_now_ms()).filter(|it| filter(&it.id));
+        active.map(|it| it.kind().name).collect()
     }
 
     /// Ends a fault, if it is active.

@@ -255,6 +255,12 @@ impl RunningCluster {
         Box::pin(async { self.lifecycle.clone().reset().await.map(drop) })
     }
 
+    /// Makes resets return to this snapshot. The cluster must have started from one with the same
+    /// regions and secrets.
+    pub fn set_origin(&self, snapshot: &Snapshot) {
+        self.lifecycle.set_origin(snapshot);
+    }
+
     /// Adds a hook that is awaited at the end of each reset, before the reset is answered. It may
     /// call the cluster and add faults, but must not reset it.
     pub fn after_reset(&self, hook: ResetHook) {

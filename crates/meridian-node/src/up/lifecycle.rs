@@ -114,6 +114,10 @@ impl Lifecycle {
         lock(&self.hooks).push(hook);
     }
 
+    pub fn set_origin(&self, snapshot: &Snapshot) {
+        lock(&self.origin).states = snapshot.states();
+    }
+
     async fn origin(&self) -> anyhow::Result<Origin> {
         let origin = lock(&self.origin).clone();
         let Some(data_dir) = self.options.data_dir.clone().filter(|_| origin.is_on_disk) else {

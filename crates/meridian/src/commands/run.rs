@@ -52,6 +52,7 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     let region = region.or_else(|| regions.next().map(|it| it.name().to_owned()));
     let region = region.context("the cluster has no region")?;
     let mut env = AppEnv::with_test_credentials(&args.endpoint);
+    let _plugins = meridian_harness::install_python_plugins(&mut env)?;
     for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] {
         env.set.insert(name.to_owned(), region.clone());
     }

@@ -58,6 +58,9 @@ func (c *Cluster) appVariables(t testing.TB) variables {
 	if c.options.credentials.HasKeys() {
 		v.Set = maps.Clone(v.Set)
 		maps.Copy(v.Set, credentialVariables(c.options.credentials).Set)
+		// Under --role, the cluster's variables have a token that belongs to another access key.
+		delete(v.Set, "AWS_SESSION_TOKEN")
+		v.Unset = slices.Concat(v.Unset, []string{"AWS_SESSION_TOKEN"})
 	}
 	return v
 }

@@ -31,6 +31,8 @@ pub struct AppOptions {
     pub as_aws: bool,
     /// Keep the user's AWS credentials and configuration.
     pub real_aws: bool,
+    /// The name or the ARN of the role that the application runs as.
+    pub role: Option<String>,
     /// The regions that the user has asked for, if any. The default region is one of them.
     pub regions: Vec<String>,
     /// Reset the cluster between the tests of a pytest run.

@@ -24,6 +24,7 @@ use crate::app::{AppEnv, AppOptions};
 use crate::connection::Connection;
 use crate::event::OnEvent;
 use crate::missed_faults::MissedFaults;
+use crate::role::RunRole;
 use crate::shared_faults::SharedFaults;
 use crate::timeline::call_triggers::CallTriggers;
 use crate::tracer::Tracer;
@@ -63,6 +64,7 @@ pub(crate) struct Launcher {
     pub settings: ClusterSettings,
     pub scenario: Scenario,
     pub app: AppOptions,
+    pub role: Option<RunRole>,
     /// For histories and AWS configuration files.
     pub directory: PathBuf,
     pub faults: Arc<Mutex<SharedFaults>>,
@@ -297,9 +299,10 @@ impl Launcher {
         let connection = Connection::local(&cluster).await?;
         let endpoint = connection.client.endpoint().to_owned();
 
-        let mut env = match self.app.real_aws {
-            true => AppEnv::with_real_aws(&endpoint),
-            false => AppEnv::isolated(&endpoint, &directory, self.app.test_secret.as_deref())?,
+        let mut env = match &self.role {
+            Some(role) => AppEnv::with_role(&endpoint, &directory, &role.session(&cluster).await?)?,
+            None if self.app.real_aws => AppEnv::with_real_aws(&endpoint),
+            None => AppEnv::isolated(&endpoint, &directory, self.app.test_secret.as_deref())?,
         };
         if let Some(seed) = &seed {
             env.add_seeded_keys(seed);
@@ -349,7 +352,7 @@ impl Launcher {
             |it: &Seed| it.authorization == Authorization::Enforced || !it.accounts.is_empty();
         let has_keys =
             seed.is_some() || self.settings.from.is_some() || !self.scenario.keys.is_empty();
-        if seed.is_some_and(has_principals) {
+        if self.role.is_some() || seed.is_some_and(has_principals) {
             "defined"
         } else if has_keys || self.settings.default_account != AccountId::default() {
             "account"
@@ -410,6 +413,7 @@ impl Launcher {
         }
         Ok(UpOptions {
             founds_regions: true,
+            cluster_secret: self.role.as_ref().and_then(RunRole::cluster_secret),
             nodes_per_region: topology.nodes_per_region,
             settings,
             ..UpOptions::in_memory(regions)

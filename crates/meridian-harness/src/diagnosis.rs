@@ -102,6 +102,9 @@ impl Diagnosis<'_> {
                 warnings.extend(self.rejected_requests());
             }
         }
+        if self.plan.app.role.is_some() {
+            warnings.extend(self.traffic.role_usage.warning());
+        }
         if self.plan.app.isolate_tests && !self.isolate_plugin_loaded {
             warnings.push(
                 "--isolate test had no effect: its pytest plugin never loaded, so the cluster was not \

@@ -29,6 +29,7 @@ use crate::limits;
 use crate::missed_faults::MissedFaults;
 use crate::plan::{Plan, Target};
 use crate::result::{RunResult, step_cases};
+use crate::role::RunRole;
 use crate::shared_faults::SharedFaults;
 use crate::test_runner::{Plugins, RunnerFiles, install_python_plugins};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
@@ -127,6 +128,7 @@ impl Runner<'_> {
             },
             scenario: self.plan.scenario.clone(),
             app: self.plan.app.clone(),
+            role: self.plan.app.role.clone().map(RunRole::new),
             directory: directory.path().to_owned(),
             faults: self.faults.clone(),
             triggers: self.triggers.clone(),

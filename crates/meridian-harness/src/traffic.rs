@@ -7,6 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use meridian_kms::{AccountId, KmsArn, Operation, RegionName};
 use meridian_node::{RequestListener, RequestRecord};
 
+use crate::role::RoleUsage;
+
 /// Distinct services and rejections that are counted. Clients choose their names.
 const KINDS_MAX: usize = 16;
 const KEY_REQUESTS_MAX: usize = 50_000;
@@ -18,6 +20,7 @@ pub(crate) struct Traffic {
     /// The number of requests for each operation of STS and IAM.
     pub identity_requests: BTreeMap<String, usize>,
     pub rejections: BTreeMap<Rejection, usize>,
+    pub role_usage: RoleUsage,
     pub key_requests: Vec<KeyRequest>,
 }
 
@@ -104,6 +107,8 @@ impl RequestListener for TrafficRecorder {
         if request.client.is_some() {
             return;
         }
+        let caller = request.caller.as_deref();
+        self.traffic().role_usage.add(caller, &request.operation);
         if let (None, Some(reason)) = (&request.caller, &request.reason) {
             let rejection = match request.has_unknown_region() {
                 true => Rejection::UnknownRegion(request.region.clone().unwrap_or_default()),

@@ -31,8 +31,12 @@ const KEPT: [&str; 17] = [
     "tcp_keepalive",
 ];
 
-fn credential_lines(secret: &str) -> String {
-    format!("aws_access_key_id = test\naws_secret_access_key = {secret}\n")
+/// Values by environment variable. A profile has the same names in lower case.
+pub(super) type Credentials<'a> = &'a [(&'a str, &'a str)];
+
+fn credential_lines(credentials: Credentials<'_>) -> String {
+    let line = |(name, value): &(&str, &str)| format!("{} = {value}\n", name.to_lowercase());
+    credentials.iter().map(line).collect()
 }
 
 /// Values by key. A value includes the indented lines below it.
@@ -106,7 +110,7 @@ impl AwsConfig {
     }
 
     /// The config file. A profile without an endpoint gets `endpoint`.
-    pub fn config_file(&self, endpoint: &str, secret: &str) -> String {
+    pub fn config_file(&self, endpoint: &str, credentials: Credentials<'_>) -> String {
         let mut text = String::new();
         for (name, section) in &self.profiles {
             text += &match name.as_str() {
@@ -114,7 +118,7 @@ impl AwsConfig {
                 _ if name.contains(' ') => format!("[profile \"{name}\"]\n"),
                 _ => format!("[profile {name}]\n"),
             };
-            text += &credential_lines(secret);
+            text += &credential_lines(credentials);
             if !section.contains_key("endpoint_url") {
                 text += &format!("endpoint_url = {endpoint}\n");
             }
@@ -127,8 +131,8 @@ impl AwsConfig {
         text
     }
 
-    pub fn credentials_file(&self, secret: &str) -> String {
-        let profile = |name: &String| format!("[{name}]\n{}", credential_lines(secret));
+    pub fn credentials_file(&self, credentials: Credentials<'_>) -> String {
+        let profile = |name: &String| format!("[{name}]\n{}", credential_lines(credentials));
         self.profiles.keys().map(profile).collect()
     }
 }
@@ -190,6 +194,11 @@ fn is_nested(value: &str) -> bool {
 mod tests {
     use super::*;
 
+    const TEST: Credentials<'_> = &[
+        ("AWS_ACCESS_KEY_ID", "test"),
+        ("AWS_SECRET_ACCESS_KEY", "test"),
+    ];
+
     const CONFIG: &str = "\u{feff}[default]\r\nregion = eu-west-1\r\n\
         [profile prod] # comment\n  Region=us-west-2\n  credential_process = secret-tool\n\
         [profile \"with space\"]\nrole_arn = secret-role\nservices = local\n\
@@ -201,10 +210,7 @@ mod tests {
     #[test]
     fn every_profile_gets_test_credentials_and_keeps_no_other() {
         let config = AwsConfig::parse(CONFIG, CREDENTIALS, None);
-        let (file, credentials) = (
-            config.config_file("E", "test"),
-            config.credentials_file("test"),
-        );
+        let (file, credentials) = (config.config_file("E", TEST), config.credentials_file(TEST));
         assert!(!file.contains("secret-") && !file.contains("accelerate"));
         for name in ["default", "prod", "with space", "ci"] {
             assert!(credentials.contains(&format!("[{name}]\n{}", credential_lines("test"))));

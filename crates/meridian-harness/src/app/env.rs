@@ -5,10 +5,11 @@ use std::path::Path;
 
 use anyhow::Context;
 use meridian_node::is_aws_region;
+use meridian_proto::v1::RoleSession;
 use meridian_scenario::seed::Seed;
 use serde_json::{Value, json};
 
-use crate::app::aws_config::AwsConfig;
+use crate::app::aws_config::{AwsConfig, Credentials};
 use crate::app::env_var::env_var;
 
 /// Sources of real credentials, and what belongs to them.
@@ -79,10 +80,44 @@ impl AppEnv {
         directory: &Path,
         secret: Option<&str>,
     ) -> anyhow::Result<AppEnv> {
+        let credentials = [
+            ("AWS_ACCESS_KEY_ID", "test"),
+            ("AWS_SECRET_ACCESS_KEY", secret.unwrap_or("test")),
+        ];
+        AppEnv::isolated_with(endpoint, directory, &credentials)
+    }
+
+    /// Like [`AppEnv::isolated`], with a role's session in place of the test credentials.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn with_role(
+        endpoint: &str,
+        directory: &Path,
+        session: &RoleSession,
+    ) -> anyhow::Result<AppEnv> {
+        let credentials = [
+            ("AWS_ACCESS_KEY_ID", session.access_key_id.as_str()),
+            ("AWS_SECRET_ACCESS_KEY", &session.secret_access_key),
+            ("AWS_SESSION_TOKEN", &session.session_token),
+        ];
+        let mut env = AppEnv::isolated_with(endpoint, directory, &credentials)?;
+        // The plugin for moto then keeps these credentials for KMS.
+        env.insert("MERIDIAN_IDENTITIES", "defined");
+        Ok(env)
+    }
+
+    fn isolated_with(
+        endpoint: &str,
+        directory: &Path,
+        credentials: Credentials<'_>,
+    ) -> anyhow::Result<AppEnv> {
         let mut env = AppEnv::with_test_credentials(endpoint);
-        let secret = secret.unwrap_or("test");
-        env.insert("AWS_SECRET_ACCESS_KEY", secret);
         env.unset.extend(CREDENTIAL_VARIABLES);
+        for (name, value) in credentials {
+            env.unset.remove(*name);
+            env.insert(name, value);
+        }
         env.insert("AWS_EC2_METADATA_DISABLED", "true");
         let config = AwsConfig::of_user();
         let write = |name: &str, text: String| {
@@ -91,8 +126,8 @@ impl AppEnv {
             written.with_context(|| format!("writing {}", path.display()))?;
             anyhow::Ok(path.to_string_lossy().into_owned())
         };
-        let credentials = write("credentials", config.credentials_file(secret))?;
-        let config_file = write("config", config.config_file(endpoint, secret))?;
+        let config_file = write("config", config.config_file(endpoint, credentials))?;
+        let credentials = write("credentials", config.credentials_file(credentials))?;
         env.insert("AWS_CONFIG_FILE", &config_file);
         env.insert("AWS_SHARED_CREDENTIALS_FILE", &credentials);
         // The older SDKs for Java and Python have files of their own.

@@ -26,6 +26,13 @@ pub struct AppArgs {
     #[arg(help_heading = "Application options")]
     #[arg(long, value_name = "TEXT", value_parser = test_secret, conflicts_with = "real_aws")]
     test_secret: Option<String>,
+    /// Run as this IAM role, given by name or ARN
+    ///
+    /// The role comes from --seed-file or --from. Its permissions apply, and its trust policy is not
+    /// checked.
+    #[arg(help_heading = "Application options")]
+    #[arg(long, value_name = "ROLE", conflicts_with_all = ["real_aws", "test_secret"])]
+    role: Option<String>,
     /// When to reset the cluster
     #[arg(help_heading = "Application options")]
     #[arg(long, value_enum, value_name = "SCOPE", default_value_t = Isolation::Run)]
@@ -54,6 +61,7 @@ impl AppArgs {
         AppOptions {
             as_aws: self.as_aws,
             real_aws: self.real_aws,
+            role: self.role.clone(),
             test_secret: self.test_secret.clone(),
             regions: cluster.region_names(),
             isolate_tests: self.isolate == Isolation::Test,

@@ -1,5 +1,7 @@
 //! `meridian run -- PROGRAM`: starts a program for which AWS KMS is a running cluster.
 
+mod role;
+
 use std::ffi::OsString;
 use std::process::ExitStatus;
 
@@ -13,6 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
+use self::role::Role;
 use crate::activity;
 use crate::args::DEFAULT_ENDPOINT;
 use crate::console::Console;
@@ -33,6 +36,12 @@ pub struct RunArgs {
     /// Let the program reach this real AWS host and its subdomains; repeatable
     #[arg(long, value_name = "HOST")]
     allow: Vec<String>,
+    /// Run as this IAM role of the cluster, given by name or ARN
+    ///
+    /// Its permissions apply, and its trust policy is not checked. With enforced authorization, you
+    /// need the permission meridian:CreateRoleSession.
+    #[arg(long, value_name = "ROLE", conflicts_with = "allow")]
+    role: Option<String>,
     /// The program with its arguments, after `--`
     #[arg(last = true, required = true, value_name = "PROGRAM")]
     command: Vec<OsString>,
@@ -51,7 +60,14 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     let region = env_var(&["AWS_REGION", "AWS_DEFAULT_REGION"]);
     let region = region.or_else(|| regions.next().map(|it| it.name().to_owned()));
     let region = region.context("the cluster has no region")?;
-    let mut env = AppEnv::with_test_credentials(&args.endpoint);
+    let role = match &args.role {
+        Some(name) => Some(Role::assume(&cluster, &args.endpoint, name).await?),
+        None => None,
+    };
+    let mut env = match &role {
+        Some(role) => role.env.clone(),
+        None => AppEnv::with_test_credentials(&args.endpoint),
+    };
     let _plugins = meridian_harness::install_python_plugins(&mut env)?;
     for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] {
         env.set.insert(name.to_owned(), region.clone());
@@ -67,7 +83,7 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     let mut command = Command::new(program);
     command.args(arguments);
     // A cluster may know its users, and a host of AWS that is allowed does.
-    let has_credentials = std::env::var_os(CREDENTIALS[0]).is_some();
+    let has_credentials = role.is_none() && std::env::var_os(CREDENTIALS[0]).is_some();
     let needs_own = !args.allow.is_empty();
     let is_own = |name: &str| match name {
         "AWS_PROFILE" | "AWS_REGION" | "AWS_DEFAULT_REGION" => needs_own,
@@ -76,6 +92,7 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     };
     for name in ["AWS_SESSION_TOKEN", "AWS_PROFILE"]
         .into_iter()
+        .chain(env.unset)
         .filter(|name| !is_own(name))
     {
         command.env_remove(name);
@@ -84,6 +101,11 @@ pub async fn run(args: RunArgs) -> anyhow::Result<()> {
     command.envs(variables.filter(|(name, _)| !is_own(name)));
     activity::clear();
     let ended = wait(&mut spawn(&mut command)?).await?;
+    if let Some(role) = &role
+        && let Some(warning) = role.warning(&cluster).await
+    {
+        warn_once(&warning);
+    }
     match Exit::Status(ended).code() {
         0 => Ok(()),
         code => Err(EndWith(code).into()),

@@ -18,6 +18,7 @@ final class SystemProperties {
           Map.entry("AWS_ENDPOINT_URL_STS", "aws.endpointUrlSts"),
           Map.entry("AWS_REGION", "aws.region"),
           Map.entry("AWS_SECRET_ACCESS_KEY", "aws.secretAccessKey"),
+          Map.entry("AWS_SESSION_TOKEN", "aws.sessionToken"),
           Map.entry("AWS_SHARED_CREDENTIALS_FILE", "aws.sharedCredentialsFile"),
           Map.entry("AWS_USE_DUALSTACK_ENDPOINT", "aws.useDualstackEndpoint"),
           Map.entry("AWS_USE_FIPS_ENDPOINT", "aws.useFipsEndpoint"));

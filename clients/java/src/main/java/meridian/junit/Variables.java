@@ -41,8 +41,11 @@ record Variables(
 
   Variables with(AwsCredentials credentials) {
     Map<String, String> both = new HashMap<>(set);
-    both.putAll(of(credentials).set());
-    return new Variables(both, unset, realAws);
+    Variables own = of(credentials);
+    both.putAll(own.set());
+    own.unset().forEach(both::remove);
+    List<String> removed = Stream.concat(unset.stream(), own.unset().stream()).toList();
+    return new Variables(both, removed, realAws);
   }
 
   Variables onlyKms() {

@@ -36,11 +36,9 @@ pub enum Action {
     /// This profile takes the place of the one before.
     Profile(Profile),
     /// The time of all regions moves forward.
-    Advance {
-        by: Span,
-        /// The time does not count toward the expiry of sessions.
-        keep_sessions: bool,
-    },
+    Advance(Span),
+    /// The same, but the time does not count toward the expiry of sessions.
+    AdvanceKeepingSessions(Span),
     /// This is expected to hold.
     Holds {
         /// What is expected.
@@ -129,7 +127,8 @@ impl Action {
             Action::Holds { condition, .. } => condition.regions.clone(),
             Action::Heal(_)
             | Action::Profile(_)
-            | Action::Advance { .. }
+            | Action::Advance(_)
+            | Action::AdvanceKeepingSessions(_)
             | Action::Show { .. }
             | Action::Probe(_)
             | Action::Say => Vec::new(),
@@ -152,10 +151,8 @@ impl Action {
             Action::Heal(Heal::All) => "heal all".into(),
             Action::Heal(Heal::One(id)) => format!("heal {id}"),
             Action::Profile(profile) => format!("profile {}", profile.name()),
-            Action::Advance { by, keep_sessions } => match keep_sessions {
-                true => format!("advance {by}, keeping sessions"),
-                false => format!("advance {by}"),
-            },
+            Action::Advance(span) => format!("advance {span}"),
+            Action::AdvanceKeepingSessions(span) => format!("advance {span}, keeping sessions"),
             Action::Holds { condition, .. } => format!("check {}", condition.words()),
             Action::Show { key, .. } => format!("show {key}"),
             Action::Say => String::new(),

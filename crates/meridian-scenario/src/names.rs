@@ -53,7 +53,8 @@ impl<'a> Names<'a> {
                 }
                 Action::Heal(Heal::All) => names.heals_all = true,
                 Action::Profile(_)
-                | Action::Advance { .. }
+                | Action::Advance(_)
+                | Action::AdvanceKeepingSessions(_)
                 | Action::Holds { .. }
                 | Action::Show { .. }
                 | Action::Probe(_)

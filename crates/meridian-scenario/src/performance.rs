@@ -258,7 +258,14 @@ impl Performance {
                 Task::Heal(heal)
             }
             Action::Profile(profile) => Task::Profile(profile),
-            Action::Advance { by, keep_sessions } => Task::Advance { by, keep_sessions },
+            Action::Advance(by) => Task::Advance {
+                by,
+                keep_sessions: false,
+            },
+            Action::AdvanceKeepingSessions(by) => Task::Advance {
+                by,
+                keep_sessions: true,
+            },
             Action::Probe(probe) => Task::Probe(probe),
             Action::Show { text, .. } => {
                 self.look(look(text.map_or(0, |_| SHOWN_WITHIN_MS)), now_ms, view);

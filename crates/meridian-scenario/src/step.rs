@@ -212,10 +212,12 @@ impl StepLine {
             self.wrong(name)?,
             heal.map(Action::Heal),
             self.profile.take().map(|it| Action::Profile(it.into())),
-            self.advance.take().map(|by| Action::Advance {
-                by,
-                keep_sessions: self.keep_sessions.take().unwrap_or_default(),
-            }),
+            self.advance
+                .take()
+                .map(|by| match self.keep_sessions.take() {
+                    Some(true) => Action::AdvanceKeepingSessions(by),
+                    _ => Action::Advance(by),
+                }),
             self.holds.take().map(|condition| Action::Holds {
                 condition,
                 within: self.within.take().unwrap_or_default(),

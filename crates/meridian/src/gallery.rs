@@ -65,7 +65,7 @@ fn entry(replay: &Replay) -> Value {
         .timeline
         .iter()
         .filter_map(|step| match step.action {
-            Action::Advance { by, .. } => Some(by.to_string()),
+            Action::Advance(span) | Action::AdvanceKeepingSessions(span) => Some(span.to_string()),
             _ => None,
         });
     json!({

@@ -144,8 +144,11 @@ impl<'a> Check<'a> {
                 }
                 Probe::Http { .. } => {}
             },
-            Action::Heal(Heal::All) | Action::Profile(_) | Action::Advance { .. } | Action::Say => {
-            }
+            Action::Heal(Heal::All)
+            | Action::Profile(_)
+            | Action::Advance(_)
+            | Action::AdvanceKeepingSessions(_)
+            | Action::Say => {}
             Action::Holds { condition, .. } => self.condition("holds", condition),
             Action::Show { key, .. } => self.unless_ok(&["show"], self.names.key(key)),
         }

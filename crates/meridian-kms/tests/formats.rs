@@ -292,3 +292,26 @@ fn forms_of_a_later_release_are_refused_by_their_version() {
         Err(FormatError::Version(2))
     );
 }
+
+/// An earlier release must reject these, because it would drop the new fields.
+#[test]
+fn providers_and_kept_sessions_are_stored_in_version_4() {
+    let advance = r#"{"AdvanceClockKeepingSessions":{"ms":5}}"#;
+    let account = concat!(
+        r#"{"Account":{"id":"111122223333","account":{"version":1,"users":{},"roles":{},"#,
+        r#""groups":{},"instance_profiles":{},"policies":{},"oidc_providers":{"a.test":{"#,
+        r#""arn":"arn:aws:iam::111122223333:oidc-provider/a.test","client_ids":["c"],"#,
+        r#""thumbprints":[],"created":0,"tags":{}}}},"others":[]}}"#,
+    );
+    for (change, field) in [(advance, "kept_sessions_ms"), (account, "oidc_providers")] {
+        let bytes = format!("\x04{{\"at\":1,\"leader\":0,\"change\":{change}}}").into_bytes();
+        let entry = Entry::decode(&bytes).unwrap();
+        assert_eq!(entry.encode(), bytes);
+        let mut region = Region::new("us-east-1".parse().unwrap());
+        region.apply(&entry);
+        let records = region.records();
+        let mut values = records.iter().map(|it| String::from_utf8_lossy(&it.1));
+        assert!(values.any(|it| it.starts_with('\x04') && it.contains(field)));
+        assert!(Region::from_records(records.into_iter()).unwrap() == region);
+    }
+}

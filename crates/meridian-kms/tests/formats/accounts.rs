@@ -66,6 +66,7 @@ pub fn account() -> Account {
         ),
         policies: BTreeMap::from([(policy_arn(), policy)]),
         revoked_seeded_keys: BTreeMap::new(),
+        oidc_providers: BTreeMap::new(),
     }
 }
 

@@ -75,7 +75,7 @@ OIDC_PROVIDER = """
 variable "team" { type = string }
 provider "aws" { region = "us-east-1" }
 resource "aws_iam_openid_connect_provider" "eks" {
-  url             = "https://oidc.example.test/id/1"
+  url             = "https://oidc.example.com/id/1"
   client_id_list  = ["sts.amazonaws.com", var.team]
   thumbprint_list = [sha1(var.team)]
   tags            = { (var.team) = "owner" }
@@ -89,7 +89,7 @@ data "aws_iam_openid_connect_provider" "eks" {
 class TestOidcProvider:
     @pytest.fixture
     def cluster(self, own_cluster):
-        """After an IAM change, a shared account would reject the made-up principals of other tests."""
+        """After an IAM change, a shared account would reject made-up principals."""
         return own_cluster
 
     def test_it_is_applied_changed_and_destroyed(self, tofu, tmp_path):

@@ -121,7 +121,11 @@ def test_a_pod_gets_only_the_permissions_of_its_role(ours, sts):
 @pytest.mark.parametrize(
     ("changes", "message", "cause"),
     [
-        ({"iss": "https://other.test"}, "No OpenIDConnect provider found", "https://other.test"),
+        (
+            {"iss": "https://other.example.com"},
+            "No OpenIDConnect provider found",
+            "https://other.example.com",
+        ),
         ({"iss": f"http://{ISSUER}"}, "Issuer must start with https://", "HTTPS"),
         ({"aud": "vault"}, "Incorrect token audience", '"vault"'),
         ({"azp": "vault"}, "Incorrect token audience", '"vault"'),
@@ -273,12 +277,12 @@ def test_an_sdk_uses_its_token_file(ours, sdk, tmp_path):
 
 
 def test_a_provider_is_changed_and_deleted(iam, sts):
-    url = "https://changed.test"
+    url = "https://changed.example.com"
     created = iam.create_open_id_connect_provider(Url=url, ClientIDList=["a"])
     it = {"OpenIDConnectProviderArn": created["OpenIDConnectProviderArn"]}
     with refused("EntityAlreadyExists", status=409):
         iam.create_open_id_connect_provider(Url=url)
-    for wrong in ("changed.test", "http://changed.test", "https://", f"{url}?a=b"):
+    for wrong in ("changed.example.com", "http://changed.example.com", "https://", f"{url}?a=b"):
         with refused("ValidationError"):
             iam.create_open_id_connect_provider(Url=wrong)
     with refused("LimitExceeded", status=409):
@@ -291,11 +295,11 @@ def test_a_provider_is_changed_and_deleted(iam, sts):
     iam.update_open_id_connect_provider_thumbprint(**it, ThumbprintList=["a" * 40])
     shown = iam.get_open_id_connect_provider(**it)
     assert [shown[name] for name in ("Url", "ClientIDList", "ThumbprintList")] == [
-        "changed.test",
+        "changed.example.com",
         [AUDIENCE],
         ["a" * 40],
     ]
-    make_role(iam, "changed", trust=trust("changed.test"))
+    make_role(iam, "changed", trust=trust("changed.example.com"))
     log_in(sts, token(iss=f"{url}/"), "changed")
     iam.delete_open_id_connect_provider(**it)
     with refused("NoSuchEntity", status=404):
@@ -308,8 +312,8 @@ def test_iam_policies_can_name_a_provider(ours, iam, sts):
     role = make_role(iam, "reader", policy("Allow", "iam:*", Resource=PROVIDER))
     reader = client(ours, "iam", **assume(sts, role))
     reader.get_open_id_connect_provider(OpenIDConnectProviderArn=PROVIDER)
-    with refused("AccessDenied", re.compile(".*oidc-provider/new.test .*"), 403):
-        reader.create_open_id_connect_provider(Url="https://new.test")
+    with refused("AccessDenied", re.compile(".*oidc-provider/new.example.com .*"), 403):
+        reader.create_open_id_connect_provider(Url="https://new.example.com")
 
 
 def test_providers_and_kept_sessions_are_stored(ours, tmp_path):

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.asymmetric.ec import ECDSA
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
-ISSUER = "oidc.example.test/id/A1"
+ISSUER = "oidc.example.com/id/A1"
 SUBJECT = "system:serviceaccount:shop:carts"
 AUDIENCE = "sts.amazonaws.com"
 

@@ -23,8 +23,10 @@ const MACHINE_PATHS: [&str; 4] = [
 /// registry's index in the lock file,
 /// this machine and places that cannot exist. Everything else is somebody's own
 /// mirror or a link that will rot.
-const HOSTS: [&str; 10] = [
+const HOSTS: [&str; 11] = [
     "127.0.0.1",
+    // The namespace of AWS's claims in web identity tokens.
+    "aws.amazon.com",
     "docs.aws.amazon.com",
     "docs.rs",
     "github.com",

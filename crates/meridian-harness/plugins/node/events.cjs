@@ -2,7 +2,7 @@
 "use strict";
 
 // Taken now, because tests may replace them with mocks.
-const { closeSync, openSync, unlinkSync, writeSync } = require("node:fs");
+const { closeSync, openSync, readFileSync, unlinkSync, writeSync } = require("node:fs");
 const { eventsFile } = require("./settings.cjs");
 
 /**
@@ -33,17 +33,18 @@ function writeEvent(event) {
 }
 
 /**
- * Whether the request's last attempt failed by a fault that counts attempts and not time.
  * @param {string} invocation
- * @returns {boolean}
+ * @returns {string | undefined} Its text, if a test fault has failed the request's last attempt.
  */
-function mayRetryAtOnce(invocation) {
+function takeRetryFile(invocation) {
+  const path = `${eventsFile}.retry/${invocation}`;
   try {
-    unlinkSync(`${eventsFile}.retry/${invocation}`);
-    return true;
+    const text = readFileSync(path, "utf8");
+    unlinkSync(path);
+    return text.trim();
   } catch {
-    return false;
+    return undefined;
   }
 }
 
-module.exports = { mayRetryAtOnce, wellFormed, writeEvent };
+module.exports = { takeRetryFile, wellFormed, writeEvent };

@@ -70,4 +70,4 @@ function describeFailure(error) {
   }
 }
 
-module.exports = { describeFailure };
+module.exports = { describeFailure, withCauses };

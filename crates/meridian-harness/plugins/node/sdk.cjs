@@ -2,17 +2,31 @@
 "use strict";
 
 const { AsyncLocalStorage } = require("node:async_hooks");
-const { mayRetryAtOnce, writeEvent } = require("./events.cjs");
-const { wrap } = require("./patch.cjs");
-const { parentTest } = require("./settings.cjs");
-const { projectFrames } = require("./stack.cjs");
+const { connectionErrors } = require("./category.cjs");
+const { takeRetryFile, writeEvent } = require("./events.cjs");
+const { onAssignment, wrap } = require("./patch.cjs");
+const { TestNode } = require("./selection.cjs");
+const { parentTest, realSetTimeout } = require("./settings.cjs");
+const { callSites, projectFrames } = require("./stack.cjs");
 const { currentContext } = require("./test-run.cjs");
+const { timeoutError, timeoutOf } = require("./timeout.cjs");
 
 const SERVICES = new Set(["KMS", "STS", "IAM"]);
 const DEFAULT_BACKOFF = "DefaultRetryBackoffStrategy";
+const RETRY_MODULE = /[\\/]@(smithy|aws-sdk)[\\/](\w+-retry|core[\\/].*[\\/]retry)[\\/]/;
 
-/** @typedef {{test?: string, stack: import("./stack.cjs").Frame[], invocation?: string}} Call */
+/**
+ * @typedef {object} Call
+ * @property {any} client
+ * @property {unknown} options Of `send`.
+ * @property {import("./test-run.cjs").Context} [context]
+ * @property {import("./stack.cjs").Frame[]} stack
+ * @property {string} [invocation]
+ * @property {string} [fault] The text of the last attempt's retry file.
+ */
 
+/** @type {WeakMap<object, string>} For a client, the `file::function` that created it. */
+const creators = new WeakMap();
 /** @type {AsyncLocalStorage<Call>} */
 const calls = new AsyncLocalStorage();
 /** @type {WeakSet<object>} */
@@ -34,29 +48,50 @@ function isFirstSight(object) {
 function patchClient(exports) {
   const prototype = exports?.Client?.prototype;
   if (typeof prototype?.send !== "function" || !isFirstSight(prototype)) return;
-  wrap(prototype, "send", (send, client) => {
+  recordCreators(exports);
+  wrap(prototype, "send", (send, client, [, options]) => {
     const isReported = SERVICES.has(client?.config?.serviceId) && client.middlewareStack?.add;
     if (!isReported) return send();
     if (isFirstSight(client)) {
       // This step is inside the retry middleware, which sets the invocation ID.
-      client.middlewareStack.add(reportCall, { step: "deserialize", priority: "low" });
+      client.middlewareStack.add(reportAttempts, { step: "deserialize", priority: "high" });
       skipBackoff(client.config);
     }
-    return calls.run(describeCall(), send);
+    const context = currentContext();
+    const frames = framesIn(context);
+    // A credential provider calls STS on behalf of the call that needs the credentials.
+    const stack = frames.length > 0 ? frames : (calls.getStore()?.stack ?? []);
+    return calls.run({ client, options, context, stack }, send);
   });
 }
 
-/** @returns {Call} */
-function describeCall() {
-  const context = currentContext();
-  const test = context?.run.node.id ?? (parentTest || undefined);
+/** @param {any} exports Of the module that defines `Client`. */
+function recordCreators(exports) {
+  /** @param {object} client */
+  const record = (client) => {
+    const [frame] = framesIn(undefined);
+    if (frame) creators.set(client, `${TestNode.ofFile(frame.file).id}::${frame.function}`);
+    return client;
+  };
+  const recording = new Proxy(exports.Client, {
+    construct: (target, args, subclass) => record(Reflect.construct(target, args, subclass)),
+  });
+  // The exports of older versions are read-only.
+  if (!Reflect.set(exports, "Client", recording)) {
+    onAssignment(exports.Client.prototype, "middlewareStack", record);
+  }
+}
+
+/**
+ * @param {Call["context"]} context
+ * @returns {Call["stack"]}
+ */
+function framesIn(context) {
   try {
-    const stack = projectFrames(context?.run.node.file, context?.callbackName);
-    // A credential provider calls STS on behalf of the call that needs the credentials.
-    return { test, stack: stack.length > 0 ? stack : (calls.getStore()?.stack ?? []) };
+    return projectFrames(context?.run.node.file, context?.callbackName);
   } catch {
     // The program has frozen Error, or its stack formatter has thrown.
-    return { test, stack: [] };
+    return [];
   }
 }
 
@@ -65,16 +100,89 @@ function describeCall() {
  * @param {(args: any) => Promise<unknown>} next
  * @returns {(args: any) => Promise<unknown>}
  */
-function reportCall(next) {
-  return (args) => {
+function reportAttempts(next) {
+  return async (args) => {
     const call = calls.getStore();
     const invocation = args.request?.headers?.["amz-sdk-invocation-id"];
-    if (call && invocation && invocation !== call.invocation) {
+    if (!call || !invocation) return next(args);
+    const { client, context, options, stack } = call;
+    const timeout = await timeoutOf(client.config.requestHandler, options);
+    if (invocation !== call.invocation) {
       call.invocation = invocation;
-      writeEvent({ event: "call", invocation, test: call.test, stack: call.stack });
+      writeEvent({
+        event: "call",
+        invocation,
+        test: context?.run.node.id ?? (parentTest || undefined),
+        stack,
+        client: await describeClient(client, timeout?.ms),
+        can_time_out: timeout !== undefined,
+      });
     }
-    return next(args);
+    try {
+      return await next(args);
+    } catch (error) {
+      call.fault = takeRetryFile(invocation);
+      throw failAttempt(call, error, timeout);
+    }
   };
+}
+
+/**
+ * @param {any} client
+ * @param {number | undefined} timeoutMs
+ * @returns {Promise<string>}
+ */
+async function describeClient(client, timeoutMs) {
+  // An application's own strategy overrides `maxAttempts`.
+  const strategy = await client.config.retryStrategy?.();
+  const attempts = await (strategy?.maxAttemptsProvider?.() ?? client.config.maxAttempts?.());
+  const timeout = timeoutMs ? `${timeoutMs / 1000}s` : "none";
+  return `${creators.get(client) ?? "unknown"} attempts=${attempts} timeout=${timeout}`;
+}
+
+/**
+ * @param {Call} call
+ * @param {any} thrown
+ * @param {import("./timeout.cjs").Timeout | undefined} timeout
+ * @returns {unknown} The error for the SDK's retry loop.
+ */
+function failAttempt({ client, context, fault }, thrown, timeout) {
+  const hasNoResponse = !thrown?.$metadata && thrown?.name !== "AbortError";
+  const isConnection = hasNoResponse && (thrown?.code || thrown?.name === "TimeoutError");
+  let error = thrown;
+  if (fault !== undefined) {
+    // In jest the SDK has its own global object.
+    const { constructor: SdkFunction } = client.constructor;
+    const realm = SdkFunction === Function ? globalThis : SdkFunction("return globalThis")();
+    bypassFakeTimers(realm);
+    if (isConnection && fault === "timeout" && timeout) {
+      error = timeoutError(timeout, realm);
+    } else if (isConnection && !(thrown instanceof realm.Error)) {
+      // There it would not take Node's error for an Error, as it does in production.
+      error = Object.assign(new realm.Error(thrown.message), thrown);
+    }
+  }
+  if (isConnection) connectionErrors.add(error);
+  for (const text of [error?.name, error?.code, error?.message]) {
+    if (text && typeof text === "string" && text !== "Error") context?.run.errorTexts.add(text);
+  }
+  return error;
+}
+
+/**
+ * Gives the SDK a real timer for its retry after a test fault. A test does not expect that retry,
+ * and would never advance its fake timers for it.
+ * @param {typeof globalThis} realm
+ */
+function bypassFakeTimers(realm) {
+  if (realm.setTimeout === realSetTimeout || patched.has(realm.setTimeout)) return;
+  wrap(realm, "setTimeout", (fake, _, [callback, delay]) => {
+    if (calls.getStore()?.fault === undefined) return fake();
+    const files = callSites().map((it) => it.getFileName() ?? "");
+    const caller = files.find((it) => !it.startsWith(__dirname)) ?? "";
+    return RETRY_MODULE.test(caller) ? realSetTimeout(callback, delay) : fake();
+  });
+  patched.add(realm.setTimeout);
 }
 
 /**
@@ -93,10 +201,9 @@ function skipBackoff(config) {
       backoff?.constructor?.name === ("baseDelay" in standard ? DEFAULT_BACKOFF : "Object");
     if (isDefault && isFirstSight(backoff)) {
       // Clients of other services may share the strategy.
-      wrap(backoff, "computeNextBackoffDelay", (compute) => {
-        const invocation = calls.getStore()?.invocation;
-        return invocation && mayRetryAtOnce(invocation) ? 0 : compute();
-      });
+      wrap(backoff, "computeNextBackoffDelay", (compute) =>
+        calls.getStore()?.fault === undefined ? compute() : 0,
+      );
     }
     return strategy;
   });

@@ -1,4 +1,4 @@
-// The variables of the protocol, read before the program can change them.
+// The variables of the protocol and the real timer, read before the program can change them.
 "use strict";
 
 module.exports = {
@@ -7,4 +7,5 @@ module.exports = {
   root: process.env.MERIDIAN_TEST_ROOT,
   /** The test that started this process. It is empty if that is one of several. */
   parentTest: process.env.MERIDIAN_TEST_ID,
+  realSetTimeout: setTimeout,
 };

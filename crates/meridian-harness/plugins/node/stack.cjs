@@ -4,9 +4,9 @@
 const path = require("node:path");
 const { fileURLToPath } = require("node:url");
 
-const MAX_FRAMES = 5;
+const MAX_FRAMES = 32;
 // Libraries such as the Encryption SDK put many frames between the project and the SDK.
-const CAPTURED_FRAMES = 60;
+const CAPTURED_FRAMES = 200;
 const LOCATION = /^\s*at (?:async )?(?:.*? \((?=\/|file:|\w:\\))?(.+?):(\d+):\d+\)?$/m;
 const VITEST = /[\\/]node_modules[\\/](@vitest[\\/]runner|vitest)[\\/]/;
 
@@ -82,9 +82,19 @@ function projectFrames(testFile, callbackName) {
       function: name || "<anonymous>",
       in_test: isCallback && (loadedFile === testFile || file === testFile),
     });
-    if (frames.length === MAX_FRAMES) break;
   }
+  // Without its middle, a deep stack still has the test and the function that it called.
+  frames.splice(MAX_FRAMES - 4, frames.length - MAX_FRAMES);
   return frames;
 }
 
-module.exports = { callSites, projectFrames };
+/**
+ * @param {Error} error
+ * @returns {string | undefined} The file of the innermost project frame in its stack.
+ */
+function throwingFile(error) {
+  const lines = String(error.stack).split("\n");
+  return lines.map((it) => pathOf(LOCATION.exec(it)?.[1])).find(isProjectFile);
+}
+
+module.exports = { callSites, projectFrames, throwingFile };

@@ -2,6 +2,7 @@
 "use strict";
 
 const { AsyncLocalStorage, createHook } = require("node:async_hooks");
+const { categorize } = require("./category.cjs");
 const { writeEvent } = require("./events.cjs");
 const { describeFailure } = require("./failure.cjs");
 
@@ -23,8 +24,10 @@ class TestRun {
   phase;
   /** @type {string | undefined} */
   fixture;
-  /** @type {{phase: Phase, message: string, details: string, timed_out: boolean} | undefined} */
+  /** @type {Record<string, unknown> | undefined} The members of a failed `end` event. */
   failure;
+  /** @type {Set<string>} The codes and messages of its requests that failed. */
+  errorTexts = new Set();
   hasEnded = false;
 
   /**
@@ -70,7 +73,11 @@ class TestRun {
    * @param {Phase} [phase]
    */
   recordError(error, timedOut, phase = this.phase ?? "setup") {
-    this.failure ??= { phase, ...describeFailure(error), timed_out: timedOut };
+    if (this.failure) return;
+    const kind = timedOut
+      ? { category: "deadline" }
+      : categorize(error, this.node.file, [...this.errorTexts]);
+    this.failure = { phase, ...describeFailure(error), timed_out: timedOut, ...kind };
   }
 
   /** @param {"passed" | "failed" | "skipped"} outcome */

@@ -1,43 +1,123 @@
-"""Reports which line of the project makes each request of botocore."""
+"""Reports the requests of botocore and aiobotocore, and skips their waits after a test fault."""
 
 from __future__ import annotations
 
-import sys
-import threading
-import time
+import functools
+import os
+import socket
+from contextvars import ContextVar
 from typing import Any
 
 import meridian_events as events
-from meridian_stack import project_stack
+import meridian_returns as returns
+from meridian_stack import project_frames, project_stack
 
-last_request = threading.local()
+SERVICES = ("kms", "sts", "iam")
 
-
-def announce(request: Any, **_: object) -> None:
-    invocation = request.headers.get("amz-sdk-invocation-id")
-    if isinstance(invocation, bytes):
-        invocation = invocation.decode()
-    if invocation and invocation != getattr(last_request, "invocation", None):
-        last_request.invocation = invocation
-        stack = project_stack(sys._getframe())
-        events.write("call", invocation=invocation, test=events.current_test, stack=stack)
+last_invocation: ContextVar[str | None] = ContextVar("last_invocation", default=None)
+skips_backoff = ContextVar("skips_backoff", default=False)
 
 
-def announce_requests(handlers: Any) -> None:
-    for service in ("kms", "sts", "iam"):
-        handlers.BUILTIN_HANDLERS.append((f"before-send.{service}", announce))
+def patch_client(module: Any) -> None:
+    initialize = module.BaseClient.__init__
+
+    @functools.wraps(initialize)
+    def initialize_and_describe(self: Any, *arguments: Any, **options: Any) -> None:
+        initialize(self, *arguments, **options)
+        if self.meta.service_model.service_name in SERVICES:
+            self._endpoint.meridian_client = describe_client(self.meta.config)
+
+    module.BaseClient.__init__ = initialize_and_describe
 
 
-class TimeWithoutBackoff:
-    """The module `time` for botocore's retry loop, which otherwise sleeps for seconds."""
+def describe_client(config: Any) -> dict[str, object]:
+    """The members of a `call` event that depend only on the client, which is being created."""
+    places = (f"{os.path.relpath(it.file, events.ROOT)}::{it.function}" for it in project_frames())
+    retries = config.retries or {}
+    default = 5 if retries.get("mode", "legacy") == "legacy" else 3
+    attempts = retries.get("total_max_attempts", default)
+    timeout = "none" if config.read_timeout is None else f"{config.read_timeout}s"
+    return {
+        "client": f"{next(places, 'unknown')} attempts={attempts} timeout={timeout}",
+        "can_time_out": config.read_timeout is not None,
+    }
 
-    def sleep(self, seconds: float) -> None:
-        if not events.may_retry_at_once(getattr(last_request, "invocation", "none")):
-            time.sleep(seconds)
+
+def before_attempt(endpoint: Any, request: Any) -> str | None:
+    """Returns the invocation ID, if the request is one to report."""
+    skips_backoff.set(False)
+    client = getattr(endpoint, "meridian_client", None)
+    header = request.headers.get("amz-sdk-invocation-id")
+    if not client or not header:
+        return None
+    invocation: str = header.decode() if isinstance(header, bytes) else header
+    if invocation != last_invocation.get():
+        last_invocation.set(invocation)
+        test, stack = events.current_test, project_stack()
+        events.write("call", invocation=invocation, test=test, stack=stack, **client)
+    return invocation
+
+
+def after_attempt(invocation: str, request: Any, response: Any, error: Any) -> tuple[Any, Any]:
+    if error is None and response[0].status_code < 400:
+        return response, error
+    fault = events.take_retry_file(invocation)
+    skips_backoff.set(fault is not None)
+    if error is None:
+        members = response[1].get("Error", {})
+        texts = [members.get("Code"), members.get("Message")]
+    else:
+        if fault == "timeout":
+            error = read_timeout(request.url)
+        texts = [type(error).__name__, str(error)]
+    returns.request_failed(texts, is_injected=fault is not None)
+    return response, error
+
+
+def read_timeout(url: str) -> Any:
+    from botocore.exceptions import ReadTimeoutError
+
+    cause = socket.timeout("timed out")  # noqa: UP041  It is TimeoutError only from Python 3.10.
+    error = ReadTimeoutError(endpoint_url=url, error=cause)
+    error.__context__ = cause
+    return error
+
+
+class WithoutBackoff:
+    """The module `time` or `asyncio` for a retry loop, which otherwise sleeps for seconds."""
+
+    def __init__(self, module: Any) -> None:
+        self.module = module
+
+    def sleep(self, seconds: float) -> Any:
+        return self.module.sleep(0 if skips_backoff.get() else seconds)
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(time, name)
+        return getattr(self.module, name)
 
 
-def skip_backoff(endpoint: Any) -> None:
-    endpoint.time = TimeWithoutBackoff()
+def patch_endpoint(module: Any) -> None:
+    send = module.Endpoint._do_get_response
+
+    def attempt(self: Any, request: Any, *arguments: Any, **options: Any) -> Any:
+        invocation = before_attempt(self, request)
+        result = send(self, request, *arguments, **options)
+        return after_attempt(invocation, request, *result) if invocation else result
+
+    module.Endpoint._do_get_response = attempt
+    module.time = WithoutBackoff(module.time)
+
+
+def patch_async_endpoint(module: Any) -> None:
+    send = module.AioEndpoint._do_get_response
+
+    async def attempt(self: Any, request: Any, *arguments: Any, **options: Any) -> Any:
+        invocation = before_attempt(self, request)
+        result = await send(self, request, *arguments, **options)
+        return after_attempt(invocation, request, *result) if invocation else result
+
+    module.AioEndpoint._do_get_response = attempt
+    module.asyncio = WithoutBackoff(module.asyncio)
+    if hasattr(module, "AnyioEndpoint"):
+        sleep = module.AnyioEndpoint._sleep
+        module.AnyioEndpoint._sleep = lambda self, it: sleep(self, 0 if skips_backoff.get() else it)

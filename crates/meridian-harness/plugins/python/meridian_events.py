@@ -11,10 +11,12 @@ SELECTION = os.environ.get("MERIDIAN_TEST_SELECTION")
 PARENT_TEST = os.environ.get("MERIDIAN_TEST_ID")
 
 current_test = PARENT_TEST
+# The members of the last `enter` event, while a test runs in this process.
+scope: dict[str, object] = {}
 test_files: set[str] = set()
 
 # These keep working while a test mocks the file system.
-_open, _write, _close, _remove = os.open, os.write, os.close, os.remove
+_open, _read, _write, _close, _remove = os.open, os.read, os.write, os.close, os.remove
 
 
 def write(event: str, **members: object) -> None:
@@ -32,10 +34,15 @@ def write(event: str, **members: object) -> None:
         _close(file)
 
 
-def may_retry_at_once(invocation: str) -> bool:
-    """Whether the request's last attempt failed by a fault that counts attempts and not time."""
+def take_retry_file(invocation: str) -> str | None:
+    """Its text, or None unless a test fault has failed the request's last attempt."""
+    path = f"{PATH}.retry/{invocation}"
     try:
-        _remove(f"{PATH}.retry/{invocation}")
+        file = _open(path, os.O_RDONLY)
+        try:
+            _remove(path)
+            return _read(file, 64).decode().strip()
+        finally:
+            _close(file)
     except OSError:
-        return False
-    return True
+        return None

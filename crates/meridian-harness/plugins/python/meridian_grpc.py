@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import functools
 import os
-import sys
 from collections.abc import Callable
 from typing import Any
 
 import meridian_events as events
+import meridian_returns as returns
+from meridian_failure import grpc_status
 from meridian_stack import project_stack
 
 SERVICE = b"/meridian.v1.KeyManagement/"
@@ -21,7 +22,7 @@ def announced(metadata: Any) -> tuple[Any, ...]:
     if any(name == INVOCATION_ID for name, _ in pairs):
         return pairs
     invocation = f"grpc-{os.urandom(16).hex()}"
-    stack = project_stack(sys._getframe())
+    stack = project_stack()
     events.write("call", invocation=invocation, test=events.current_test, stack=stack)
     return (*pairs, (INVOCATION_ID, invocation))
 
@@ -29,13 +30,21 @@ def announced(metadata: Any) -> tuple[Any, ...]:
 def announcing(method: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(method)
     def call(self: Any, *arguments: Any, **options: Any) -> Any:
-        if getattr(self, "_method", b"").startswith(SERVICE):
-            # The parameters are the request, the timeout and the metadata.
-            if len(arguments) > 2:
-                arguments = (*arguments[:2], announced(arguments[2]), *arguments[3:])
-            else:
-                options["metadata"] = announced(options.get("metadata"))
-        return method(self, *arguments, **options)
+        if not getattr(self, "_method", b"").startswith(SERVICE):
+            return method(self, *arguments, **options)
+        # The parameters are the request, the timeout and the metadata.
+        if len(arguments) > 2:
+            arguments = (*arguments[:2], announced(arguments[2]), *arguments[3:])
+        else:
+            options["metadata"] = announced(options.get("metadata"))
+        try:
+            return method(self, *arguments, **options)
+        except Exception as error:
+            if status := grpc_status(error):
+                metadata = dict(arguments[2] if len(arguments) > 2 else options["metadata"])
+                fault = events.take_retry_file(metadata[INVOCATION_ID])
+                returns.request_failed([*status], is_injected=fault is not None)
+            raise
 
     return call
 

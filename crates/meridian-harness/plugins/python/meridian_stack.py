@@ -5,11 +5,14 @@ from __future__ import annotations
 import functools
 import os
 import sys
+import threading
 from types import FrameType
+from typing import NamedTuple, NewType
+from weakref import WeakKeyDictionary
 
 import meridian_events as events
 
-FRAMES_MAX = 5
+FRAMES_MAX = 32
 STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
 SCRIPTS = os.path.join(sys.prefix, "bin") + os.sep
 PLUGINS = os.path.dirname(os.path.abspath(__file__)) + os.sep
@@ -32,18 +35,80 @@ def project_file(filename: str) -> str | None:
     return os.path.realpath(path)
 
 
-def project_stack(frame: FrameType | None) -> list[dict[str, object]]:
-    stack: list[dict[str, object]] = []
-    while frame is not None and len(stack) < FRAMES_MAX:
-        if frame.f_globals.get("__package__") in ("_pytest", "pluggy"):
-            break
-        file = project_file(frame.f_code.co_filename)
-        if file is not None:
-            in_test = file in events.test_files or os.path.basename(file) == "conftest.py"
+def is_test_file(file: str) -> bool:
+    return file in events.test_files or os.path.basename(file) == "conftest.py"
+
+
+FrameId = NewType("FrameId", int)
+
+
+def frame_id(frame: FrameType) -> FrameId:
+    """A reference to the frame itself would keep its variables alive."""
+    return FrameId(id(frame) << 64 | id(frame.f_code))
+
+
+class Frame(NamedTuple):
+    file: str
+    line: int
+    function: str
+    in_test: bool
+    id: FrameId
+    # The frames of libraries through which it called the next frame of the project.
+    callees: list[FrameId]
+
+
+class Origin(NamedTuple):
+    """The code that started a task or a thread."""
+
+    scope: object
+    frames: list[Frame]
+
+    @staticmethod
+    def here() -> Origin:
+        return Origin(events.scope, project_frames())
+
+
+origins: WeakKeyDictionary[object, Origin] = WeakKeyDictionary()
+
+
+def started_by(worker: object) -> list[Frame]:
+    origin = origins.get(worker) if worker is not None and type(worker).__hash__ else None
+    # A server that a fixture or an earlier test has started now works for other callers.
+    return origin.frames if origin and origin.scope is events.scope else []
+
+
+def project_frames() -> list[Frame]:
+    """Innermost first, and continued with those that started this task or thread."""
+    frames: list[Frame] = []
+    callees: list[FrameId] = []
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        code, package = frame.f_code, frame.f_globals.get("__package__")
+        if package == "pluggy":
+            return limited(frames)
+        if package == "asyncio" and code.co_name == "_run_once":
+            if outer := started_by(sys.modules["asyncio"].current_task(frame.f_locals["self"])):
+                return limited(frames + outer)
+        elif file := project_file(code.co_filename):
             # Python 3.11 has the names of the enclosing class and functions.
-            name = getattr(frame.f_code, "co_qualname", frame.f_code.co_name)
-            function = name.split(".<locals>")[0]
-            line = frame.f_lineno or 0
-            stack.append({"file": file, "line": line, "function": function, "in_test": in_test})
+            function = getattr(code, "co_qualname", code.co_name).split(".<locals>")[0]
+            place = (file, frame.f_lineno or 0, function, is_test_file(file))
+            frames.append(Frame(*place, frame_id(frame), callees if frames else []))
+            callees = []
+        elif package not in ("_pytest", "unittest", "asyncio"):
+            callees.append(frame_id(frame))
         frame = frame.f_back
-    return stack
+    return limited(frames + started_by(threading.current_thread()))
+
+
+def limited(frames: list[Frame]) -> list[Frame]:
+    """Leaves out the middle of a deep stack, which keeps the test and the function it called."""
+    return frames if len(frames) <= FRAMES_MAX else frames[: FRAMES_MAX - 4] + frames[-4:]
+
+
+def project_stack() -> list[dict[str, object]]:
+    """The `stack` of a `call` event."""
+    return [
+        {"file": it.file, "line": it.line, "function": it.function, "in_test": it.in_test}
+        for it in project_frames()
+    ]

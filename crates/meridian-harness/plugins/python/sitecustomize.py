@@ -15,9 +15,18 @@ if TYPE_CHECKING:
     from typing import Any
 
 DIRECTORY = os.path.dirname(os.path.abspath(__file__))
-GRPC_CHANNELS = ("grpc._channel", "grpc.aio._channel")
 IS_TRACED = "MERIDIAN_TEST_EVENTS" in os.environ
-TRACED_MODULES = ("_pytest.config", "botocore.endpoint", *GRPC_CHANNELS) if IS_TRACED else ()
+# For a module, the plugin and its function that patches it.
+PATCHES = {
+    "aiobotocore.endpoint": ("meridian_botocore", "patch_async_endpoint"),
+    "asyncio.base_events": ("meridian_concurrency", "patch_event_loop"),
+    "botocore.client": ("meridian_botocore", "patch_client"),
+    "botocore.endpoint": ("meridian_botocore", "patch_endpoint"),
+    "concurrent.futures.thread": ("meridian_concurrency", "patch_thread_pool"),
+    "grpc._channel": ("meridian_grpc", "announce_requests"),
+    "grpc.aio._channel": ("meridian_grpc", "announce_requests"),
+}
+TRACED_MODULES = ("_pytest.config", *PATCHES) if IS_TRACED else ()
 
 
 def after_import(module: Any) -> None:
@@ -28,22 +37,13 @@ def after_import(module: Any) -> None:
         import meridian_moto
 
         meridian_moto.install()
-        if IS_TRACED:
-            import meridian_botocore
-
-            meridian_botocore.announce_requests(module)
-    elif module.__name__ == "botocore.endpoint":
-        import meridian_botocore
-
-        meridian_botocore.skip_backoff(module)
     elif module.__name__ == "tox.plugin.manager":
         import meridian_tox
 
         module.MANAGER.manager.register(meridian_tox)
-    elif module.__name__ in GRPC_CHANNELS:
-        import meridian_grpc
-
-        meridian_grpc.announce_requests(module)
+    else:
+        plugin, function = PATCHES[module.__name__]
+        getattr(__import__(plugin), function)(module)
 
 
 class ImportHook:

@@ -33,6 +33,7 @@ const FILES: &[(&str, &str)] = embed![
     "java/src/TestReport.java",
     "java/src/TestRun.java",
     "java/stubs.txt",
+    "node/category.cjs",
     "node/events.cjs",
     "node/failure.cjs",
     "node/jest.cjs",
@@ -44,18 +45,24 @@ const FILES: &[(&str, &str)] = embed![
     "node/settings.cjs",
     "node/stack.cjs",
     "node/test-run.cjs",
+    "node/timeout.cjs",
+    "node/values.cjs",
     "node/vitest.cjs",
     "run-test-binary.sh",
 ];
 
 const PYTHON_FILES: &[(&str, &str)] = embed![
     "python/meridian_botocore.py",
+    "python/meridian_concurrency.py",
     "python/meridian_events.py",
+    "python/meridian_failure.py",
     "python/meridian_grpc.py",
     "python/meridian_moto.py",
     "python/meridian_pytest.py",
+    "python/meridian_returns.py",
     "python/meridian_stack.py",
     "python/meridian_tox.py",
+    "python/meridian_values.py",
     "python/sitecustomize.py",
 ];
 

@@ -10,7 +10,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 
 /** Reports which line makes each call of the AWS SDK for Java 2. */
 public final class CallInterceptor implements ExecutionInterceptor {
-  private static final int MAX_FRAMES = 5;
+  private static final int MAX_FRAMES = 32;
   private static final Pattern REQUEST_CLASS =
       Pattern.compile("software\\.amazon\\.awssdk\\.services\\.(kms|sts|iam)\\..*");
 
@@ -56,8 +56,11 @@ public final class CallInterceptor implements ExecutionInterceptor {
     List<Frame> stack = Frame.inProject(new Throwable());
     TestRun run = TestRun.CURRENT.get();
     String test = run == null ? Events.PARENT_TEST : run.enterCall(stack);
-    List<Json> frames =
-        stack.stream().limit(MAX_FRAMES).map(Frame::toJson).collect(Collectors.toList());
+    if (stack.size() > MAX_FRAMES) {
+      // Without its middle, a deep stack still has the test and the method that it called.
+      stack.subList(MAX_FRAMES - 4, stack.size() - 4).clear();
+    }
+    List<Json> frames = stack.stream().map(Frame::toJson).collect(Collectors.toList());
     return Events.event("call", test).with("stack", frames);
   }
 }

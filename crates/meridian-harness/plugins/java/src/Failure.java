@@ -1,7 +1,10 @@
 package meridian.hunt;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeoutException;
@@ -13,6 +16,7 @@ final class Failure {
   private static final int MAX_ERRORS = 20;
   private static final String SEPARATOR = "\nCaused by: ";
   private static final String ELLIPSIS = " ... ";
+  private static final String SDK_ERRORS = "software.amazon.awssdk.core.exception.";
 
   /** The error and its causes, outermost first. */
   private final List<Throwable> errors = new ArrayList<>();
@@ -38,7 +42,47 @@ final class Failure {
         .with("phase", phase.toString())
         .with("message", message())
         .with("details", details())
-        .with("timed_out", isTimeout(errors.get(0)));
+        .with("timed_out", isTimeout(errors.get(0)))
+        .with("category", category());
+  }
+
+  private String category() {
+    Throwable error = errors.get(0);
+    if (error instanceof AssertionError) {
+      return "assertion";
+    }
+    if (error.getCause() == null && isProgrammingError(error)) {
+      List<Frame> frames = Frame.inProject(error);
+      return !frames.isEmpty() && frames.get(0).phase != null ? "assertion" : "crash";
+    }
+    for (Throwable it : errors) {
+      String name = it.getClass().getName();
+      if (name.equals(SDK_ERRORS + "ApiCallAttemptTimeoutException")
+          || name.equals(SDK_ERRORS + "SdkClientException") && isFromNetwork(it.getCause())) {
+        return "connection";
+      }
+      if (name.equals(SDK_ERRORS + "ApiCallTimeoutException")
+          || it instanceof TimeoutException
+          || isTimeout(it)) {
+        return "deadline";
+      }
+    }
+    return "error";
+  }
+
+  private static boolean isProgrammingError(Throwable error) {
+    return error instanceof NullPointerException
+        || error instanceof ClassCastException
+        || error instanceof IndexOutOfBoundsException
+        || error instanceof NoSuchElementException
+        || error instanceof ArithmeticException
+        || error instanceof StackOverflowError;
+  }
+
+  private static boolean isFromNetwork(Throwable cause) {
+    return cause instanceof IOException
+        || cause instanceof UncheckedIOException
+        || cause != null && cause.getClass().getName().startsWith("io.netty.");
   }
 
   private String message() {

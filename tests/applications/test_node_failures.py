@@ -1,0 +1,96 @@
+"""How the Node.js plugin of `meridian hunt` describes failures, and that it loses none."""
+
+import pytest
+
+from failing_kms import failing_kms
+from test_node_plugin import COMMANDS, Project, cluster, modules_for  # noqa: F401
+
+APP = "plugin-cases/failing.cjs"
+NAMES = "{ connect, crash, nested, read, translate }"
+RUNNERS = [
+    "node-cjs",
+    *(pytest.param(it, marks=pytest.mark.slow) for it in ("jest-in-band", "vitest-forks")),
+]
+# For each runner: its assertion, and how a test turns on fake timers and off again.
+TOOLS = {
+    "node": """const same = assert.deepStrictEqual, real = () => test.mock.timers.reset(),
+        fake = () => test.mock.timers.enable({ apis: ["setTimeout"] });""",
+    "jest": """const same = (a, b) => expect(a).toEqual(b), real = jest.useRealTimers,
+        fake = () => jest.useFakeTimers();""",
+    "vitest": """import { expect, vi } from "vitest"; const same = (a, b) => expect(a).toEqual(b),
+        real = vi.useRealTimers, fake = vi.useFakeTimers;""",
+}
+SOCKET = "connect({ socketTimeout: 300 }, 1)"
+REQUEST = "connect({ requestTimeout: 300, throwOnRequestTimeout: true }, 1)"
+SIGNAL = "connect(), { abortSignal: AbortSignal.timeout(50) }"
+
+
+def returning(value, returned):
+    return f"same(await read('refused').catch((error) => ({value})), 'key')", "assertion", returned
+
+
+# The body of a test, its category, and what it was returned.
+CASES = {
+    "raises": ("await nested(50)", "error", "raised"),
+    "closed": ("await read('closed').catch(translate)", "connection", "raised"),
+    "early socket": (f"await read('timeout', {SOCKET})", "connection", "raised"),
+    "real socket": (f"await read('silent', {SOCKET})", "connection", "raised"),
+    "early request": (f"await read('timeout', {REQUEST})", "connection", "raised"),
+    "real request": (f"await read('silent', {REQUEST})", "connection", "raised"),
+    "deadline": (f"await read('silent', {SIGNAL})", "deadline", "raised"),
+    "crashes": ("await read('closed').catch(crash)", "crash", "raised"),
+    "uses null": ("(await read('refused').catch(() => null)).Arn", "assertion", None),
+    "no rejection": ("await assert.rejects(read('refused').catch(() => 1))", "assertion", None),
+    "no request": ("same(1, 2)", "assertion", None),
+    "undefined": returning("undefined", "nothing"),
+    "false": returning("false", "false"),
+    "error": returning("[{ reason: error }]", "failure"),
+    "code": returning("`failed: ${error.name}`", "failure"),
+    "status": returning("{ statusCode: 503 }", "failure"),
+    "named": returning("new Map([['failedKeys', ['a']]])", "failure"),
+    "pair": returning("[null, 'no']", "failure"),
+    "list": returning("['a']", "plain"),
+    "bytes": returning("Buffer.from('a')", "plain"),
+    "object": returning("{ errors: [], size: 500, get ok() { return false; } }", "other"),
+}
+BACKOFF = """
+    for (const how of ["refused", "closed", "timeout"]) test(`backoff ${how}`, async () => {
+        fake();
+        const { $metadata } = await read(how, connect()).catch((it) => it).finally(real);
+        same([$metadata.attempts, $metadata.totalRetryDelay], [3, 0]);
+    });
+"""
+
+
+@pytest.fixture
+def run_tests(tmp_path, cluster, runner):  # noqa: F811
+    def run(body, *arguments):
+        project = Project(tmp_path, cluster, modules_for(runner), APP)
+        family = runner.split("-")[0]
+        load = "await import" if family == "vitest" else "require"
+        header = f'{TOOLS[family]} const {NAMES} = {load}("./{APP}");'
+        file = project.write(runner, "failures", f"{header}\n{body}")
+        with failing_kms(project.root.with_name("events")) as url:
+            run = project.run(*COMMANDS[runner], *arguments, FAILING_KMS=url)
+        return run, {test.removeprefix(f"{file}::"): it for test, it in run.ends.items()}
+
+    return run
+
+
+@pytest.mark.parametrize("runner", RUNNERS)
+def test_calls_and_failures_are_described(run_tests):
+    tests = [f'test("{name}", async () => {{ {it[0]}; }});' for name, it in CASES.items()]
+    run, ends = run_tests("\n".join([*tests, BACKOFF]))
+
+    failed = {name: it for name, it in ends.items() if it["outcome"] != "passed"}
+    described = {name: (it["category"], it.get("returned")) for name, it in failed.items()}
+    assert described == {name: it[1:] for name, it in CASES.items()}
+    assert len(ends) == len(CASES) + 3
+    for timeout in ("socket", "request"):
+        assert ends[f"early {timeout}"]["details"] == ends[f"real {timeout}"]["details"]
+
+    calls = {it["test"].split("::")[1]: it for it in run.calls}
+    clients = {name: (it["client"], it["can_time_out"]) for name, it in calls.items()}
+    assert clients["closed"] == (f"{APP}::connect attempts=3 timeout=none", False)
+    assert clients["early request"] == (f"{APP}::connect attempts=1 timeout=0.3s", True)
+    assert [it["in_test"] for it in calls["raises"]["stack"]] == [False] * 31 + [True]

@@ -22,7 +22,9 @@ pub(crate) enum Action<'a> {
 pub(crate) enum OnRequest<'a> {
     Delay(&'a Delay),
     Hang,
+    Disconnect,
     Refuse(&'a Refuse),
+    ShortenPage,
     DelayResponse(&'a Delay),
     ResetConnection,
     LoseResponse,
@@ -70,6 +72,8 @@ impl Fault {
             Effect::Delay(it) if on_requests => Request(OnRequest::Delay(it)),
             Effect::Lose(()) if on_requests => Request(OnRequest::LoseResponse),
             Effect::Hang(()) => Request(OnRequest::Hang),
+            Effect::Disconnect(()) => Request(OnRequest::Disconnect),
+            Effect::ShortPages(()) => Request(OnRequest::ShortenPage),
             Effect::Refuse(it) => Request(OnRequest::Refuse(it)),
             Effect::DelayResponse(it) => Request(OnRequest::DelayResponse(it)),
             Effect::Reset(()) => Request(OnRequest::ResetConnection),

@@ -27,8 +27,10 @@ pub enum Stage {
     Arrived,
     Delayed,
     Hung,
+    Disconnected,
     Refused,
     Executing,
+    PageShortened,
     ResponseDelayed,
     ConnectionReset,
     ResponseLost,
@@ -42,8 +44,12 @@ pub struct CallEffects {
     pub delay_ms: u64,
     /// Never responds, and has no effect.
     pub hang: bool,
+    /// Closes the connection, and has no effect.
+    pub disconnect: bool,
     /// Refuses it with this error, before it has any effect.
     pub refuse: Option<Refuse>,
+    /// Returns fewer items of a list than it asks for.
+    pub short_page: bool,
     /// Milliseconds between its effect and its response.
     pub response_delay_ms: u64,
     /// Carries it out and closes the connection.
@@ -58,7 +64,12 @@ impl CallEffects {
     /// The stage in which the call ends, unless its client gives up earlier.
     pub fn last_stage(&self) -> Stage {
         let stages = self.faults.iter().map(|(stage, _)| *stage);
-        let ending = stages.filter(|it| !matches!(it, Stage::Delayed | Stage::ResponseDelayed));
+        let ending = stages.filter(|it| {
+            !matches!(
+                it,
+                Stage::Delayed | Stage::PageShortened | Stage::ResponseDelayed
+            )
+        });
         ending.min().unwrap_or(Stage::Done)
     }
 
@@ -75,6 +86,14 @@ impl CallEffects {
             OnRequest::Hang => {
                 self.hang = true;
                 Stage::Hung
+            }
+            OnRequest::Disconnect => {
+                self.disconnect = true;
+                Stage::Disconnected
+            }
+            OnRequest::ShortenPage => {
+                self.short_page = true;
+                Stage::PageShortened
             }
             OnRequest::Refuse(_) if self.refuse.is_some() => return,
             OnRequest::Refuse(it) => {
@@ -110,7 +129,10 @@ impl Faults {
         odds: &mut dyn Odds,
     ) -> CallEffects {
         let mut effects = CallEffects::default();
-        for fault in scoped {
+        for fault in scoped
+            .iter()
+            .filter(|it| it.can_affect(call.service, call.operation))
+        {
             effects.add(fault, call.service, odds);
         }
         let here = self.by_region().on_calls(call.region);
@@ -134,7 +156,11 @@ impl Fault {
         let (At::Calls(calls), Some(service)) = (&self.at, Service::of_operation(operation)) else {
             return false;
         };
-        selects(calls, service, operation)
+        selects(calls, service, operation) && self.can_affect(service, operation)
+    }
+
+    fn can_affect(&self, service: Service, operation: &str) -> bool {
+        self.action() != Action::Request(OnRequest::ShortenPage) || service.paginates(operation)
     }
 
     fn is_about(&self, call: &IncomingCall<'_>) -> bool {
@@ -142,6 +168,7 @@ impl Fault {
             return false;
         };
         selects(calls, call.service, call.operation)
+            && self.can_affect(call.service, call.operation)
             && key_names::matches(calls.key_id.as_deref(), call.key_names)
             && calls.account.as_ref().is_none_or(|it| it == call.account)
     }

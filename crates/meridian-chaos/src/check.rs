@@ -66,6 +66,9 @@ pub enum FaultError {
     /// The fault is on STS or IAM, and names a key.
     #[error("the fault can never apply: STS and IAM requests have no key")]
     KeyOutsideKms,
+    /// The fault shortens the pages of an operation or a service that has none.
+    #[error("the fault can never apply: {0} returns no paginated list")]
+    NotPaginated(String),
     /// STS and IAM have no such error code.
     #[error(
         "{0:?} is not an error code of STS or IAM; set a status code, or use {UNAVAILABLE}, {known}",
@@ -227,12 +230,24 @@ impl Fault {
             | Effect::PutBack(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Stale(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Bandwidth(it) => above_zero("bytes_per_s", it.bytes_per_s).map(drop),
+            Effect::ShortPages(()) => check_pagination(&self.at, self.service()),
             Effect::Refuse(it) => check_refusal(it, self.service()),
             Effect::Stretch(it) if it.phase() == v1::stretch::Phase::Unspecified => {
                 Err(FaultError::Missing("phase"))
             }
             _ => Ok(()),
         }
+    }
+}
+
+fn check_pagination(at: &At, service: Service) -> Checked<()> {
+    match at {
+        At::Calls(v1::Calls {
+            operation: Some(name),
+            ..
+        }) if !service.paginates(name) => Err(FaultError::NotPaginated(name.clone())),
+        _ if service == Service::Sts => Err(FaultError::NotPaginated("STS".to_owned())),
+        _ => Ok(()),
     }
 }
 

@@ -69,11 +69,13 @@ fn injected(evidence: &Evidence<'_>) -> Option<Explanation> {
     let mut explanation = Explanation::injected(&faults);
     explanation.text += match applied.stage {
         Stage::Delayed | Stage::Hung => " The request was held back, and had no effect.",
+        Stage::Disconnected => " The connection was closed, and the request had no effect.",
         Stage::ResponseDelayed => " The request was processed, but the client stopped waiting.",
         Stage::ResponseLost => " The request was processed, but its response was dropped.",
         Stage::Arrived
         | Stage::Refused
         | Stage::Executing
+        | Stage::PageShortened
         | Stage::ConnectionReset
         | Stage::Done => "",
     };
@@ -93,6 +95,7 @@ fn possibly_injected(evidence: &Evidence<'_>) -> Option<Explanation> {
         fault.targets_operation(evidence.operation)
             && match fault.action() {
                 Action::Request(OnRequest::Refuse(it)) => code == Some(it.code.as_str()),
+                Action::Request(OnRequest::ShortenPage) => false,
                 _ => code.is_none(),
             }
     });

@@ -1,6 +1,6 @@
 //! The AWS service whose requests a fault applies to.
 
-use meridian_kms::iam::{IAM_OPERATIONS, STS_OPERATIONS};
+use meridian_kms::iam::{self, IAM_OPERATIONS, STS_OPERATIONS};
 use meridian_kms::{Operation, WATCH_KEY_SET};
 use meridian_proto::v1::{Calls, Refuse};
 
@@ -66,6 +66,15 @@ impl Service {
             None => Err(FaultError::UnknownOperation(operation.clone())),
             Some(found) if named.is_none_or(|it| it == found) => Ok(found),
             Some(_) => Err(FaultError::OtherService(operation.clone())),
+        }
+    }
+
+    /// Whether this operation of the service returns a list in pages.
+    pub fn paginates(self, operation: &str) -> bool {
+        match self {
+            Service::Kms => Operation::from_name(operation).is_some_and(Operation::is_paginated),
+            Service::Sts => false,
+            Service::Iam => iam::is_paginated(operation),
         }
     }
 

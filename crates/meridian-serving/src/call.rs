@@ -203,6 +203,9 @@ fn not_committed(error: NotCommitted) -> Attempt {
 /// What the front door does of itself with a call, if a fault says so: the refusal that it answers
 /// with.
 pub fn refusal_by_fault(effects: &CallEffects) -> Option<CallError> {
+    if effects.disconnect {
+        return Some(CallError::Reset);
+    }
     let (refuse, text) = (effects.refuse.as_ref()?, crate::error::REFUSED_BY_FAULT);
     if let Some(status) = refuse.status_code.and_then(|it| it.try_into().ok()) {
         return Some(CallError::injected(&refuse.code, status));

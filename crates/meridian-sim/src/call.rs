@@ -127,7 +127,9 @@ impl World {
         // Every field is named, so that a new one has to be handled here.
         let CallEffects {
             hang,
+            short_page,
             delay_ms: _,
+            disconnect: _,
             refuse: _,
             response_delay_ms: _,
             reset: _,
@@ -141,6 +143,9 @@ impl World {
         }
         if let Some(refusal) = refusal_by_fault(&call.effects) {
             return self.call_ends(id, Err(refusal));
+        }
+        if short_page {
+            Arc::make_mut(&mut call.request).shorten_page();
         }
         let region = call.region;
         let is_local = call.request.operation().consistency() == Consistency::Local;

@@ -39,7 +39,12 @@ const PARTS: [Part; 7] = [
 
 /// Kinds that some runs get on top of their timeline. Drawing them with the others would change the
 /// run of every random seed that a scenario has saved.
-const ADDED_KINDS: [&str; 2] = ["calls hang", "calls delay_response"];
+const ADDED_KINDS: [&str; 4] = [
+    "calls hang",
+    "calls delay_response",
+    "calls short_pages",
+    "calls disconnect",
+];
 
 /// How often a kind of fault is drawn.
 fn weight(kind: &FaultKind) -> u64 {
@@ -116,7 +121,7 @@ fn draw(dice: &mut Dice, names: &[RegionName]) -> Fault {
 
 fn draw_kind(dice: &mut Dice, number: usize, names: &[RegionName]) -> Fault {
     let kind = &FaultKind::ALL[number];
-    let at = place(dice, kind.place, names);
+    let mut at = place(dice, kind.place, names);
     let when = match kind.one_by_one {
         true => some(dice),
         false => When {
@@ -128,6 +133,10 @@ fn draw_kind(dice: &mut Dice, number: usize, names: &[RegionName]) -> Fault {
         dice,
         FaultKind::default_effect(number).expect("it is the number of a kind"),
     );
+    if let (Effect::ShortPages(()), At::Calls(calls)) = (&effect, &mut at) {
+        // None of the operations that `place` draws is a list.
+        calls.operation = None;
+    }
     Fault {
         when,
         ..Fault::new("", at, effect)
@@ -271,6 +280,8 @@ fn effect(dice: &mut Dice, effect: Effect) -> Effect {
         | Effect::StopClock(())
         | Effect::Reset(())
         | Effect::Hang(())
+        | Effect::ShortPages(())
+        | Effect::Disconnect(())
         | Effect::HoldMaterial(())
         | Effect::ExpireMaterial(())
         | Effect::ChangeLeader(())

@@ -32,6 +32,7 @@ pub use error::IamError;
 pub use holder::{Holder, IssuedKey, find_holder, seeded_caller};
 pub use meridian_iam::signature::SIGNATURE_MISMATCH;
 pub use operations::IAM_OPERATIONS;
+pub use page::is_paginated;
 pub use plan::{QueryContext, QueryPlan};
 pub use query_request::{
     ASSUME_ROLE_WITH_WEB_IDENTITY, GET_CALLER_IDENTITY, IAM_VERSION, QueryRequest, STS_OPERATIONS,

@@ -7,6 +7,15 @@ use crate::page;
 const ITEMS_DEFAULT: u32 = 100;
 const ITEMS_MAX: u32 = 1000;
 
+/// Whether an operation of IAM takes a `Marker`.
+pub fn is_paginated(operation: &str) -> bool {
+    match operation {
+        "GetGroup" => true,
+        "ListOpenIDConnectProviders" => false,
+        _ => operation.starts_with("List"),
+    }
+}
+
 /// The part of a list that a call asks for.
 pub(super) struct Page<T> {
     items: Vec<T>,
@@ -23,15 +32,13 @@ impl<T> Page<T> {
         let limit = request.number("MaxItems", (1, ITEMS_MAX))?;
         let order = |name: &str| (name.to_lowercase(), name.to_owned());
         let list = format!("{} ", request.action());
-        let after = match request.get("Marker") {
+        let marker = request.get("Marker");
+        // fidelity: assumed, the error for a marker that this operation has not returned.
+        let invalid = || IamError::validation("Invalid Marker.");
+        let position = page::position::<String>(&marker.map(str::to_owned));
+        let after = match position.map_err(|_| invalid())? {
             None => None,
-            Some(marker) => {
-                let position = page::position::<String>(&Some(marker.to_owned()));
-                let position = position.ok().flatten().unwrap_or_default();
-                // fidelity: assumed, the error for a marker that this operation has not returned.
-                let invalid = || IamError::validation("Invalid Marker.");
-                Some(order(position.strip_prefix(&list).ok_or_else(invalid)?))
-            }
+            Some(position) => Some(order(position.strip_prefix(&list).ok_or_else(invalid)?)),
         };
         let items = items
             .into_iter()
@@ -39,7 +46,7 @@ impl<T> Page<T> {
         let is_left = |at: &(String, String)| after.as_ref().is_none_or(|after| at > after);
         let mut rest: Vec<_> = items.filter(|(at, _)| is_left(at)).collect();
         rest.sort_by(|one, other| one.0.cmp(&other.0));
-        let limit = limit.unwrap_or(ITEMS_DEFAULT) as usize;
+        let limit = page::Limit::new(limit.unwrap_or(ITEMS_DEFAULT) as usize, marker);
         let page = page::take(rest.into_iter(), limit, |((_, name), _)| {
             format!("{list}{name}")
         });

@@ -69,6 +69,12 @@ impl QueryRequest {
         self.0.get(name).map(String::as_str)
     }
 
+    /// Makes a paginated request return a short page.
+    pub fn shorten_page(&mut self) {
+        let marker = crate::page::short_marker(self.get("Marker"));
+        self.0.insert("Marker".to_owned(), marker);
+    }
+
     /// All parameters, by name.
     pub fn parameters(&self) -> impl Iterator<Item = (&str, &str)> {
         let all = self.0.iter();

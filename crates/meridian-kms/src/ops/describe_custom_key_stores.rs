@@ -23,7 +23,7 @@ pub fn plan(
     }
     // fidelity: assumed, AWS does not say how many key stores it lists without a
     // limit.
-    let limit = page::limit(request.limit, 100)?;
+    let limit = page::limit(request.limit, 100, &request.marker)?;
     let after: Option<StoreId> = page::position(&request.marker)?;
     let wanted = region.key_stores_of(account).filter(|store| {
         id.as_ref().is_none_or(|id| store.store.id.as_str() == id)

@@ -20,7 +20,7 @@ pub fn plan(
     request: &ListAliasesRequest,
 ) -> Result<ListAliasesResponse, KmsError> {
     let account = cx.caller.account;
-    let limit = page::limit(request.limit, 50)?;
+    let limit = page::limit(request.limit, 50, &request.marker)?;
     let after: Option<AliasName> = page::position(&request.marker)?;
     let is_next = |name: &AliasName| after.as_ref().is_none_or(|after| name > after);
     let page = match &request.key_id {
@@ -41,7 +41,7 @@ pub fn plan(
             let own = rest.take_while(|alias| alias.account == account);
             let own = own.map(|alias| alias.name.clone()).filter(is_next);
             let of_aws = managed_key::aliases().filter(is_next);
-            let names: BTreeSet<AliasName> = own.take(limit + 1).chain(of_aws).collect();
+            let names: BTreeSet<AliasName> = own.take(limit.items + 1).chain(of_aws).collect();
             page::take(names.into_iter(), limit, AliasName::to_string)
         }
     };

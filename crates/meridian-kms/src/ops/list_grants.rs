@@ -16,7 +16,7 @@ pub fn plan(
     cx: &mut Context<'_>,
     request: &ListGrantsRequest,
 ) -> Result<ListGrantsResponse, KmsError> {
-    let limit = page::limit(request.limit, 50)?;
+    let limit = page::limit(request.limit, 50, &request.marker)?;
     let grantee = match (
         &request.grantee_principal,
         &request.grantee_service_principal,

@@ -14,7 +14,7 @@ pub fn plan(
     cx: &mut Context<'_>,
     request: &ListKeyPoliciesRequest,
 ) -> Result<ListKeyPoliciesResponse, KmsError> {
-    let limit = page::limit(request.limit, 100)?;
+    let limit = page::limit(request.limit, 100, &request.marker)?;
     let key = region.admit(cx, Operation::ListKeyPolicies, &request.key_id)?;
     let after: Option<String> = page::position(&request.marker)?;
     let shared = (!key.consumers.is_empty()).then_some(resource_share::POLICY_NAME);

@@ -28,7 +28,7 @@ pub fn plan(
             "Input parameter includeKeyMaterial can only be used with symmetric keys.",
         ));
     }
-    let limit = page::limit(request.limit, 100)?;
+    let limit = page::limit(request.limit, 100, &request.marker)?;
     let after: Option<meridian_crypto::MaterialId> = page::position(&request.marker)?;
     let all = request.include_key_material.as_deref() == Some("ALL_KEY_MATERIAL");
     let listed: Vec<&RegisteredMaterial> = key

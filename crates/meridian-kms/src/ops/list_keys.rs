@@ -16,7 +16,7 @@ pub fn plan(
     request: &ListKeysRequest,
 ) -> Result<ListKeysResponse, KmsError> {
     let account = cx.caller.account;
-    let limit = page::limit(request.limit, 100)?;
+    let limit = page::limit(request.limit, 100, &request.marker)?;
     let asked = |owner: &str| request.resource_owners.iter().any(|it| it == owner);
     let shared = asked("OTHER_ACCOUNTS_VIA_RAM");
     let own = asked("SELF") || !shared;
@@ -35,10 +35,10 @@ pub fn plan(
     let rest = own_keys.chain(others.map(|key| key.key));
     let rest = rest.filter(|key| after.is_none_or(|after| place(key) > place(&after)));
 
-    let rest: Vec<KeyRef> = rest.take(limit + 1).collect();
+    let rest: Vec<KeyRef> = rest.take(limit.items + 1).collect();
     let same_owner = |key: &&KeyRef| is_own(key) == is_own(&rest[0]);
     let alike = rest.iter().take_while(same_owner).count();
-    let page = page::take(rest.iter(), limit.min(alike), |key| {
+    let page = page::take(rest.iter(), limit.at_most(alike), |key| {
         marker(key, own, shared)
     });
     Ok(ListKeysResponse {

@@ -14,7 +14,7 @@ pub fn plan(
     cx: &mut Context<'_>,
     request: &ListResourceTagsRequest,
 ) -> Result<ListResourceTagsResponse, KmsError> {
-    let limit = page::limit(request.limit, 50)?;
+    let limit = page::limit(request.limit, 50, &request.marker)?;
     let key = region.admit(cx, Operation::ListResourceTags, &request.key_id)?;
     let after: Option<String> = page::position(&request.marker)?;
     let rest = key

@@ -48,7 +48,7 @@ pub fn plan(
     cx: &mut Context<'_>,
     request: &ListRetirableGrantsRequest,
 ) -> Result<ListRetirableGrantsResponse, KmsError> {
-    let limit = page::limit(request.limit, 50)?;
+    let limit = page::limit(request.limit, 50, &request.marker)?;
     let (retiring, is_own) = retiring(region, cx, request)?;
     let retiring = retiring.stored_forms(cx);
     let after: Option<Position> = page::position(&request.marker)?;

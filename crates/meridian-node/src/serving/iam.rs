@@ -1,5 +1,6 @@
 //! Implements for a real node what `meridian-serving` needs to serve an IAM or STS request.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use meridian_api::{CallError, OutcomeSlot, http_status};
@@ -42,11 +43,15 @@ pub async fn receive(
         Recording::other(caller),
         outcome,
     );
+    let mut request = Cow::Borrowed(request);
+    if tracker.shortens_page() {
+        request.to_mut().shorten_page();
+    }
     let work = async {
         match (service, operation) {
             // The port responds to it, unless a fault does.
             (Service::Sts, GET_CALLER_IDENTITY) => Ok(String::new()),
-            _ => serve(services, caller, request).await,
+            _ => serve(services, caller, &request).await,
         }
     };
     let result = tracker

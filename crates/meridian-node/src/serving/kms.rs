@@ -7,7 +7,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_chaos::explain::{RequestEnd, StaleRead};
-use meridian_chaos::{Service, Staleness, request_key};
+use meridian_chaos::{Service, Stage, Staleness, request_key};
 use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
@@ -145,7 +145,7 @@ impl NodeKms {
     pub fn begin_with(
         &self,
         caller: Caller,
-        request: Request,
+        mut request: Request,
         injection: Injection,
         outcome: OutcomeSlot,
     ) -> BoxFuture<'static, Result<Response, CallError>> {
@@ -159,7 +159,7 @@ impl NodeKms {
         let recorded = services.recorder.as_ref().map(|recorder| {
             let refused = effects
                 .as_ref()
-                .is_some_and(|it| it.refuse.is_some() || it.hang);
+                .is_some_and(|it| it.last_stage() < Stage::Executing);
             Box::new(recorder.begin(self.node(), &caller, &request, refused, &injection))
         });
         if effects.is_none()
@@ -174,6 +174,9 @@ impl NodeKms {
         let recording = recorded.map_or(Recording::Off, Recording::Call);
         let mut tracker = RequestTracker::new(services, operation, effects, recording, outcome);
         tracker.set_key(request_key(&self.node().view.applied(), &caller, &request));
+        if tracker.shortens_page() {
+            request.shorten_page();
+        }
         let kms = self.clone();
         async move {
             let served = tracker

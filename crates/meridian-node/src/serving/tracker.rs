@@ -79,6 +79,11 @@ impl RequestTracker {
         self.applied.stale_read = stale_read;
     }
 
+    /// Whether a fault asks the work to return a short page.
+    pub fn shortens_page(&self) -> bool {
+        self.applied.effects.short_page
+    }
+
     /// Runs `work` as the faults allow.
     ///
     /// # Errors
@@ -89,7 +94,9 @@ impl RequestTracker {
             delay_ms,
             hang,
             response_delay_ms,
+            disconnect: _,
             refuse: _,
+            short_page: _,
             reset: _,
             lose_answer: _,
             faults: _,
@@ -106,7 +113,7 @@ impl RequestTracker {
             return Err(interrupted());
         }
         if let Some(refusal) = refusal_by_fault(&self.applied.effects) {
-            self.applied.stage = Stage::Refused;
+            self.applied.stage = self.applied.effects.last_stage();
             return Err(refusal);
         }
         self.applied.stage = Stage::Executing;

@@ -55,11 +55,12 @@ The number of active faults is [limited](limits.md).
 "#;
 
 /// A target as JSON.
-fn place(name: &str) -> &'static str {
+fn place(name: &str, effect: &str) -> &'static str {
     match name {
         "link" => r#""link": {"from": "us-east-1", "to": "eu-west-1"}"#,
         "node" => r#""node": "eu-west-1/2""#,
         "region" => r#""region": "eu-west-1""#,
+        "calls" if effect == "short_pages" => r#""calls": {"region": "us-east-1"}"#,
         "calls" => r#""calls": {"region": "us-east-1", "operation": "CreateKey"}"#,
         "keys" => r#""keys": {"region": "eu-west-1"}"#,
         _ => r#""everywhere": {}"#,
@@ -108,7 +109,7 @@ fn section(effect: &FieldDescriptor) -> String {
     let title = kebab(name);
     let mut text = format!("\n### {title}\n\n{about}\n\n```sh\n{usages}\n```\n\n```json\n");
     for kind in kinds(effect).filter(|kind| !kind.simulated) {
-        let at = place(kind.place);
+        let at = place(kind.place, name);
         text += &format!("{{{at}, \"{name}\": {{{}}}}}\n", shown.join(", "));
     }
     text += "```\n\n";

@@ -1,15 +1,23 @@
-"""A plugin for tox 4 that gives the tests Meridian's variables, whatever `pass_env` says."""
+"""Makes tox 4 give the tests Meridian's variables, whatever `pass_env` says."""
 
 from __future__ import annotations
 
 import os
 from typing import Any
 
-import pluggy
+
+def install(manager: Any) -> None:
+    """A plugin would need an entry point, which `pip freeze` would list in every environment."""
+    run_hooks = manager.tox_before_run_commands
+
+    def before_run_commands(tox_env: Any) -> None:
+        restore_variables(tox_env)
+        run_hooks(tox_env)
+
+    manager.tox_before_run_commands = before_run_commands
 
 
-@pluggy.HookimplMarker("tox")
-def tox_before_run_commands(tox_env: Any) -> None:
+def restore_variables(tox_env: Any) -> None:
     variables = tox_env.environment_variables
     for name in os.environ.get("MERIDIAN_PASS_ENV", "").split(","):
         if name in os.environ:

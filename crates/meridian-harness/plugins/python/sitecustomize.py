@@ -39,7 +39,7 @@ def after_import(module: Any) -> None:
     elif module.__name__ == "tox.plugin.manager":
         import meridian_tox
 
-        module.MANAGER.manager.register(meridian_tox)
+        meridian_tox.install(module.MANAGER)
     elif module.__name__ in GRPC_CHANNELS:
         import meridian_grpc
 

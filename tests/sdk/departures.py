@@ -28,6 +28,15 @@ UNPRODUCED: dict[tuple[str, str], str] = {
             "Aliases are accepted, and a malformed ARN gets NotFoundException"
         for operation in ("DescribeKey", "GetPublicKey")
     },
+    **{
+        (operation, "InvalidGrantTokenException"): "An invalid token in `GrantTokens` is ignored"
+        for operation in (
+            "CreateGrant", "Decapsulate", "Decrypt", "DeriveSharedSecret", "Encapsulate", "Encrypt",
+            "GenerateDataKey", "GenerateDataKeyPair", "GenerateDataKeyPairWithoutPlaintext",
+            "GenerateDataKeyWithoutPlaintext", "GenerateMac", "GetPublicKey", "ReEncrypt", "Sign",
+            "Verify", "VerifyMac",
+        )
+    },
     ("PutKeyPolicy", "UnsupportedOperationException"):
         "A policy name other than `default` gets ValidationException",
     ("GetPublicKey", "DisabledException"):

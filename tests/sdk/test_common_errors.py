@@ -88,9 +88,8 @@ def test_an_alias_is_no_arn_of_a_key(keys, operation):
 
 
 @pytest.mark.parametrize("operation", declaring("InvalidGrantTokenException", "GrantTokens"))
-def test_a_grant_token_that_is_none_is_invalid(keys, operation):
-    with refused("InvalidGrantTokenException"):
-        call(keys, operation, GrantTokens=["none"])
+def test_an_invalid_grant_token_is_ignored(keys, operation):
+    call(keys, operation, GrantTokens=["none", "not-a-token"])
 
 
 @pytest.mark.parametrize("operation", declaring("DryRunOperationException", "DryRun"))
@@ -113,9 +112,13 @@ def test_a_marker_that_is_none_is_invalid(keys, operation):
         if (it, "InvalidKeyUsageException") not in UNPRODUCED
     ],
 )
-def test_a_key_of_another_usage_is_refused(keys, operation):
+@pytest.mark.parametrize("is_disabled", [False, True])
+def test_a_key_of_another_usage_is_refused(keys, operation, is_disabled, request):
     other = MAC if KINDS.get(operation, SYMMETRIC) == SIGNING else SIGNING
     parameters = {key_member(operation): keys[other].key_id}
+    if is_disabled:
+        keys[other].kms.disable_key(KeyId=keys[other].key_id)
+        request.addfinalizer(lambda: keys[other].kms.enable_key(KeyId=keys[other].key_id))
     if operation == "Decrypt":
         # A symmetric ciphertext says itself that it needs another key.
         parameters["EncryptionAlgorithm"] = "RSAES_OAEP_SHA_256"

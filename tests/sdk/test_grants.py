@@ -156,7 +156,6 @@ def test_what_a_grant_cannot_be_is_refused(kms, key):
             "GranteePrincipal does not refer to a valid principal.",
         ),
         (create(Operations=["Sign"]), "ValidationException", None),
-        (create(GrantTokens=["token"]), "InvalidGrantTokenException", ""),
         (
             create(DryRun=True),
             "DryRunOperationException",
@@ -173,3 +172,20 @@ def test_what_a_grant_cannot_be_is_refused(kms, key):
     )
     with refused("ValidationException", unfit):
         create(KeyId=mac["KeyId"])()
+
+
+def test_operations_are_listed_in_a_fixed_order(kms):
+    key_id = create_key(kms)["KeyId"]
+    operations = ["Decrypt", "Encrypt", "DescribeKey"]
+    kms.create_grant(KeyId=key_id, GranteePrincipal=OTHER, Operations=operations[::-1])
+    assert kms.list_grants(KeyId=key_id)["Grants"][0]["Operations"] == operations
+
+
+def test_an_invalid_token_neither_allows_nor_hides_a_valid_one(links):
+    owner, grantee = links.kms("us-east-1"), links.kms("us-east-1", "200000004914")
+    arn = create_key(owner)["Arn"]
+    links.command("chaos", "stale", "us-east-1", "5m", "--part", "grants")
+    with refused("AccessDeniedException"):
+        grantee.encrypt(KeyId=arn, Plaintext=b"x", GrantTokens=["grant"])
+    grant = owner.create_grant(KeyId=arn, GranteePrincipal="200000004914", Operations=["Encrypt"])
+    grantee.encrypt(KeyId=arn, Plaintext=b"x", GrantTokens=["grant", grant["GrantToken"]])

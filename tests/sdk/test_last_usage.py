@@ -1,7 +1,9 @@
 """GetKeyLastUsage: the last successful cryptographic operation with a key."""
 
+import pytest
+
 from calls import create_key, encrypt, eventually, members, refused, replicate
-from cluster import EU
+from cluster import EU, Cluster, started
 
 
 def usage(kms, key_id: str) -> dict:
@@ -64,3 +66,26 @@ def test_a_use_at_any_node_is_known_to_the_region_before_long(kms, cluster):
         request_id = made["ResponseMetadata"]["RequestId"]
         for asked in nodes:
             eventually(lambda it=asked: usage(it, key_id)["KmsRequestId"], request_id)
+
+
+@pytest.mark.parametrize(("profile", "minutes"), [("aws-typical", 10), ("aws-worst", 30)])
+def test_a_profile_delays_a_use_and_keeps_the_one_before(tmp_path, profile, minutes):
+    with started(Cluster(tmp_path, (EU,), 1)) as cluster:
+        kms = cluster.kms(EU)
+        key_id = create_key(kms)["KeyId"]
+
+        def shown():
+            return {usage(kms, key_id).get("Operation") for _ in range(10)}
+
+        cluster.command("chaos", "profile", profile)
+        ciphertext = encrypt(kms, key_id)
+        cluster.advance_clock(f"{minutes - 4}m")
+        assert shown() == {None}
+        cluster.advance_clock("5m")
+        kms.decrypt(CiphertextBlob=ciphertext)
+        assert shown() == {"Encrypt"}
+        cluster.advance_clock(f"{minutes + 1}m")
+        assert shown() == {"Decrypt"}
+        encrypt(kms, key_id)
+        cluster.heal()
+        assert shown() == {"Encrypt"}

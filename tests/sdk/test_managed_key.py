@@ -24,3 +24,12 @@ def test_the_alias_of_a_service_makes_its_key(cluster):
         kms.encrypt(KeyId="alias/aws/s3", Plaintext=b"x")
     with refused("NotFoundException"):
         kms.encrypt(KeyId="alias/aws/nothing", Plaintext=b"x")
+
+
+def test_other_services_are_listed_once_they_have_a_key(cluster):
+    kms = cluster.kms(EU, "200000004913")
+    services = "cloud9 codeartifact dax ecr kendra lex mq ses timestream"
+    aliases = {f"alias/aws/{it}" for it in services.split()}
+    assert not aliases & {it["AliasName"] for it in kms.list_aliases()["Aliases"]}
+    assert {describe(kms, it)["KeyManager"] for it in aliases} == {"AWS"}
+    assert aliases <= {it["AliasName"] for it in kms.list_aliases()["Aliases"]}

@@ -3,6 +3,7 @@
 import http.client
 import json
 
+import boto3
 import pytest
 from botocore.exceptions import ClientError
 
@@ -68,3 +69,13 @@ def test_a_cluster_may_have_only_its_own_regions(tmp_path):
         with pytest.raises(ClientError, match="Credential should be scoped to a valid region"):
             cluster.kms(AP).list_keys()
         assert regions(cluster) == {US}
+
+
+def test_the_regions_of_every_other_partition_start_on_first_use(tmp_path):
+    session = boto3.Session()
+    with started(Cluster(tmp_path, (US,), nodes_per_region=1)) as cluster:
+        for partition in set(session.get_available_partitions()) - {"aws"}:
+            for region in session.get_available_regions("kms", partition):
+                arn = create_key(cluster.kms(region))["Arn"]
+                assert arn.startswith(f"arn:{partition}:kms:{region}:")
+        assert "eusc-de-east-1" in regions(cluster)

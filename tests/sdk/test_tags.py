@@ -31,7 +31,7 @@ def test_tags_are_listed_page_by_page(kms):
     assert len(kms.list_resource_tags(KeyId=key, Limit=1000)["Tags"]) == 50
     with refused("TagException", "Too many tags"):
         kms.tag_resource(KeyId=key, Tags=tags(("more", "v")))
-    with refused("InvalidMarkerException", ""):
+    with refused("InvalidMarkerException", "Invalid NextMarker: %%"):
         kms.list_resource_tags(KeyId=key, Marker="%%")
 
 

@@ -104,14 +104,18 @@ impl Faults {
         };
         let copies: Vec<Fault> = self.iter(i64::MIN).filter_map(copy).collect();
         copies.into_iter().for_each(|it| self.add(it));
-        let profile = self.0.all.iter().find_map(|it| Profile::of_fault(&it.id));
-        if let Some(profile) = profile {
+        if let Some(profile) = self.profile() {
             let all = [others, &[region.to_owned()]].concat();
             let known = profile.faults(others).len();
             for fault in profile.faults(&all).into_iter().skip(known) {
                 self.add(fault);
             }
         }
+    }
+
+    /// The active profile, unless it has no faults.
+    pub fn profile(&self) -> Option<Profile> {
+        self.0.all.iter().find_map(|it| Profile::of_fault(&it.id))
     }
 
     /// Ends all faults.

@@ -53,6 +53,16 @@ impl Profile {
         })
     }
 
+    /// How long GetKeyLastUsage takes to show a use, in milliseconds. For a key in constant use,
+    /// what it shows is up to twice as old. AWS documents up to an hour.
+    pub fn last_usage_lag_ms(self) -> Option<i64> {
+        match self {
+            Profile::Instant | Profile::Adversarial => None,
+            Profile::AwsTypical => Some(10 * 60_000),
+            Profile::AwsWorst => Some(30 * 60_000),
+        }
+    }
+
     /// Its faults, in a cluster of these regions. They do not end by themselves. Those of the first
     /// regions are the same, and come first, whether others follow or not.
     pub fn faults(self, regions: &[String]) -> Vec<Fault> {

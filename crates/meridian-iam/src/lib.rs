@@ -16,6 +16,7 @@
 
 mod access_denied;
 mod arn;
+mod aws_regions;
 mod condition;
 mod conditions;
 mod directory;
@@ -33,6 +34,7 @@ mod pattern;
 mod policy;
 mod policy_error;
 mod principal;
+mod principal_validation;
 mod principals;
 mod rewriting;
 pub mod signature;
@@ -42,6 +44,7 @@ mod validation;
 mod wildcard;
 
 pub use access_denied::{Subject, access_denied};
+pub use aws_regions::is_aws_region;
 pub use conditions::{ConditionValues, Conditions};
 pub use directory::{AccessKey, Directory, Identity, Session, TokenError};
 pub use evaluate::{Decision, Query, Reason, evaluate};
@@ -52,5 +55,6 @@ pub use partition::Partition;
 pub use policy::PolicyDocument;
 pub use policy_error::PolicyError;
 pub use principal::{Principal, PrincipalKind, UnknownPrincipal};
+pub use principal_validation::{principal_outside, unknown_service_warnings, validate_principals};
 pub use principals::{Naming, is_unique_id};
 pub use rewriting::{replace_principals, rewrite};

@@ -98,7 +98,7 @@ fn read(text: &str) -> Result<Json, PolicyError> {
 }
 
 /// What is not an object is left to the grammar.
-fn statements(policy: &Json) -> impl Iterator<Item = &Json> {
+pub(crate) fn statements(policy: &Json) -> impl Iterator<Item = &Json> {
     let all = policy.member("Statement").into_iter().flat_map(Json::items);
     all.filter(|it| matches!(it, Json::Object(_)))
 }

@@ -79,7 +79,7 @@ impl RegionName {
     }
 
     /// China's regions lack some algorithms.
-    pub(crate) fn is_in_china(&self) -> bool {
+    pub fn is_in_china(&self) -> bool {
         self.partition() == "aws-cn"
     }
 }

@@ -12,7 +12,6 @@ use meridian_crypto::{CiphertextKind, HotMaterial, MaterialId, Proxied, Vault, k
 use meridian_proto::MemberValue;
 use zeroize::Zeroizing;
 
-use crate::access::grant_token;
 use crate::arn::{KeyRef, KmsArn, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
@@ -160,7 +159,6 @@ pub(crate) fn decrypt(
         return Ok(asymmetric::decrypt(region, cx, source)?);
     }
     let action = source.action();
-    grant_token::check(cx)?;
     let needed = key_needed(source.blob).ok_or_else(|| {
         let why = "CiphertextBlob is not a symmetric ciphertext of Meridian. It may be truncated, \
                    base64-encoded twice, or made by AWS or another emulator.";
@@ -328,6 +326,14 @@ pub(crate) fn stop_dry_run(dry_run: Option<bool>) -> Result<(), KmsError> {
 /// Does a dry run leave the ciphertext alone, and only check the caller?
 pub(crate) fn ignores_ciphertext(dry_run: Option<bool>, modifiers: &[String]) -> bool {
     dry_run == Some(true) && modifiers.iter().any(|it| it == IGNORE_CIPHERTEXT)
+}
+
+/// The schema cannot require the ciphertext, because a dry run may omit it.
+pub(crate) fn missing_ciphertext() -> KmsError {
+    KmsError::validation(
+        "1 validation error detected: Value null at 'ciphertextBlob' failed to satisfy \
+         constraint: Member must not be null",
+    )
 }
 
 /// A ciphertext, or its context, that does not open.

@@ -53,6 +53,7 @@ pub use key::{Grant, Key, Party, Role};
 pub use key_set::{
     KeyState, KeyUsage, MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, SYMMETRIC_DEFAULT, Version,
 };
+pub use key_store::{StoreId, StoreRef};
 pub use ops::RequestChange;
 pub use ops::create_key::spec_and_usage;
 pub use ops::get_parameters_for_import::{lacks_wrapping_key, wrapping_key_needed};

@@ -41,6 +41,7 @@ pub use http::console::WebConsole;
 pub use http::replays::Replays;
 pub use meridian_api::{OtherServices, RequestRecord};
 pub use meridian_crypto::ClusterSecret;
+pub use meridian_iam::is_aws_region;
 pub use process::resource_limits::keep_hard_core_limit;
 pub use process::settings::ClusterSettings;
 pub use process::shared::OpenToAnybody;
@@ -54,7 +55,6 @@ pub use secrets::key_files::{
 };
 pub use serving::wrapping_keys::SpareWrappingKeys;
 pub use snapshot::Snapshot;
-pub use topology::aws_regions::is_aws_region;
 pub use up::cluster::RunningCluster;
 pub use up::options::UpOptions;
 pub use up::ports::{NodePlace, RegionPlace};

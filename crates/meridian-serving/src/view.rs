@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use meridian_chaos::{Part, Staleness};
+use meridian_chaos::{Fault, Part, Profile, Staleness};
 use meridian_kms::OlderPart;
 use meridian_kms::Region;
 
@@ -20,7 +20,18 @@ pub fn view_of(views: &impl Views, staleness: &Staleness) -> Arc<Region> {
         // A grant is there for who shows its token, however old the rest is.
         Some(lag_ms) => {
             let older = views.of_ms_ago(lag_ms);
-            Arc::new(older.with_older(&views.newest(), OlderPart::Grants))
+            let newest = views.newest();
+            let view = older.with_older(&newest, OlderPart::Grants);
+            // On AWS, a use that GetKeyLastUsage has shown stays. These profiles delay it instead.
+            let delays_uses = |it: &Arc<Fault>| {
+                Profile::of_fault(&it.id)
+                    .and_then(Profile::last_usage_lag_ms)
+                    .is_some()
+            };
+            match staleness.faults.iter().all(delays_uses) {
+                true => Arc::new(view.with_uses_of(&newest)),
+                false => Arc::new(view),
+            }
         }
         None => views.newest(),
     };

@@ -4,7 +4,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response};
+use meridian_kms::{Caller, Request, Response, StoreRef};
 use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
 
 use crate::backend::outcome_slot::OutcomeSlot;
@@ -53,6 +53,11 @@ pub trait Kms: Send + Sync + 'static {
     /// The ARN of the key that a request is about, for the request log.
     fn key_arn(&self, _caller: &Caller, _request: &Request) -> Option<String> {
         None
+    }
+
+    /// The custom key stores whose request quotas a request counts for.
+    fn key_stores(&self, _caller: &Caller, _request: &Request) -> Vec<StoreRef> {
+        Vec::new()
     }
 
     /// Executes a request to IAM or STS, and returns the members of the response in XML.

@@ -4,11 +4,11 @@
 //! The figures are AWS's defaults:
 //! <https://docs.aws.amazon.com/kms/latest/developerguide/requests-per-second.html>.
 
-use meridian_kms::{Operation, RegionName, Request};
+use meridian_kms::{Operation, RegionName, Request, StoreId};
 use meridian_proto::v1::CreateKeyRequest;
 
 /// What is counted together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Quota {
     /// Cryptographic operations with symmetric and HMAC keys, and GenerateRandom.
     Symmetric,
@@ -17,16 +17,21 @@ pub(crate) enum Quota {
     /// Post-quantum signatures and encapsulation.
     MlDsa,
     DataKeyPair(PairKind),
+    /// Cryptographic operations in one custom key store, by all accounts.
+    KeyStore(StoreId),
     /// An operation's own, in a second.
     Own(Operation, u32),
 }
 
-/// Pairs that are drawn equally fast.
+/// Each key pair spec has its own quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum PairKind {
     P256,
     P384,
     P521,
+    Secp256k1,
+    Edwards25519,
+    PostQuantum,
     Rsa2048,
     Rsa3072,
     Rsa4096,
@@ -75,20 +80,28 @@ impl Quota {
     }
 
     /// Requests in a second.
-    pub(crate) fn per_second(self, region: &RegionName) -> f64 {
-        match self {
+    pub(crate) fn per_second(&self, region: &RegionName) -> f64 {
+        match *self {
             Quota::Symmetric if LARGEST.contains(&region.as_str()) => 100_000.0,
             Quota::Symmetric if LARGE.contains(&region.as_str()) => 20_000.0,
             Quota::Symmetric => 10_000.0,
             Quota::Rsa | Quota::EllipticCurve | Quota::MlDsa => 1000.0,
             Quota::DataKeyPair(kind) => match kind {
-                PairKind::P256 => 25.0,
-                PairKind::P384 => 10.0,
-                PairKind::P521 => 5.0,
-                PairKind::Rsa2048 => 1.0,
-                PairKind::Rsa3072 => 0.5,
-                PairKind::Rsa4096 => 0.1,
+                PairKind::P256
+                | PairKind::P384
+                | PairKind::P521
+                | PairKind::Secp256k1
+                | PairKind::Edwards25519 => 100.0,
+                // fidelity: assumed, AWS publishes no quota for ML-DSA and ML-KEM pairs.
+                PairKind::PostQuantum => 25.0,
+                PairKind::Rsa2048 if region.is_in_china() => 1.0,
+                PairKind::Rsa3072 if region.is_in_china() => 0.5,
+                PairKind::Rsa4096 if region.is_in_china() => 0.1,
+                PairKind::Rsa2048 => 20.0,
+                PairKind::Rsa3072 => 4.0,
+                PairKind::Rsa4096 => 1.0,
             },
+            Quota::KeyStore(_) => 1800.0,
             Quota::Own(_, per_second) => per_second.into(),
         }
     }
@@ -111,7 +124,10 @@ fn by_pair(spec: Option<&str>) -> Quota {
         "RSA_4096" => PairKind::Rsa4096,
         "ECC_NIST_P384" => PairKind::P384,
         "ECC_NIST_P521" => PairKind::P521,
-        _ => PairKind::P256,
+        "ECC_NIST_P256" => PairKind::P256,
+        "ECC_SECG_P256K1" => PairKind::Secp256k1,
+        "ECC_NIST_EDWARDS25519" => PairKind::Edwards25519,
+        _ => PairKind::PostQuantum,
     })
 }
 
@@ -121,7 +137,7 @@ fn by_pair(spec: Option<&str>) -> Quota {
 /// tries; UpdatePrimaryRegion counts in both regions.
 pub(crate) fn charges(request: &Request, region: &RegionName) -> Vec<(RegionName, Quota, u32)> {
     let own = Quota::of(request);
-    let mut all = vec![(region.clone(), own, 1)];
+    let mut all = vec![(region.clone(), own.clone(), 1)];
     let named = |name: &Option<String>| name.as_deref().and_then(|name| name.parse().ok());
     match request {
         Request::ReplicateKey(it) => {

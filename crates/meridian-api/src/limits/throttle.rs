@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use meridian_kms::{AccountId, ErrorCode, KmsError, RegionName, Request};
+use meridian_kms::{AccountId, ErrorCode, KmsError, RegionName, Request, StoreRef};
 
 use crate::limits::quota::{Quota, charges};
 
@@ -64,7 +64,7 @@ impl Throttle {
         self.is_paused.store(is_paused, Ordering::Relaxed);
     }
 
-    /// Counts a request.
+    /// Counts a request, also for the custom key stores that it uses.
     ///
     /// # Errors
     /// ThrottlingException.
@@ -73,11 +73,12 @@ impl Throttle {
         region: &RegionName,
         account: AccountId,
         request: &Request,
+        stores: &[StoreRef],
     ) -> Result<(), KmsError> {
         if self.is_paused.load(Ordering::Relaxed) {
             return Ok(());
         }
-        self.admit_at(self.started.elapsed(), region, account, request)
+        self.admit_at(self.started.elapsed(), region, account, request, stores)
     }
 
     /// The same at a time since the start.
@@ -87,15 +88,19 @@ impl Throttle {
         region: &RegionName,
         account: AccountId,
         request: &Request,
+        stores: &[StoreRef],
     ) -> Result<(), KmsError> {
         let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
         if buckets.all.len() > buckets.swept_above {
             self.sweep(now, &mut buckets);
         }
         let mut taken = Vec::new();
-        for (region, quota, count) in charges(request, region) {
-            let (rate, capacity) = self.rate(quota, &region);
-            let key = (region, account, quota);
+        let of_account = charges(request, region).into_iter();
+        let of_account = of_account.map(|(region, quota, count)| ((region, account, quota), count));
+        let of_store = |it: &StoreRef| (region.clone(), it.account, Quota::KeyStore(it.id.clone()));
+        for (key, count) in of_account.chain(stores.iter().map(|it| (of_store(it), 1))) {
+            let (region, _, quota) = &key;
+            let (rate, capacity) = self.rate(quota, region);
             let left = match buckets.all.get(&key) {
                 Some(bucket) => bucket.left(now, rate, capacity),
                 None => capacity,
@@ -115,7 +120,7 @@ impl Throttle {
     /// again, so that a request costs the same however many there are.
     fn sweep(&self, now: Duration, buckets: &mut Buckets) {
         let full = |(region, _, quota): &Key, bucket: &Bucket| {
-            let (rate, capacity) = self.rate(*quota, region);
+            let (rate, capacity) = self.rate(quota, region);
             bucket.left(now, rate, capacity) >= capacity
         };
         buckets.all.retain(|key, bucket| !full(key, bucket));
@@ -123,7 +128,7 @@ impl Throttle {
     }
 
     /// Requests in a second, and at once.
-    fn rate(&self, quota: Quota, region: &RegionName) -> (f64, f64) {
+    fn rate(&self, quota: &Quota, region: &RegionName) -> (f64, f64) {
         let rate = quota.per_second(region) * self.factor;
         (rate, rate.max(1.0))
     }
@@ -165,7 +170,7 @@ mod tests {
         let one = account("111122223333");
         let admit = |_: &usize| {
             throttle
-                .admit_at(now, &region(region_name), one, request)
+                .admit_at(now, &region(region_name), one, request, &[])
                 .is_ok()
         };
         (0..200_000).take_while(admit).count()
@@ -183,6 +188,7 @@ mod tests {
             &region("eu-west-3"),
             account("111122223333"),
             &create,
+            &[],
         );
         assert_eq!(error.unwrap_err().code, ErrorCode::ThrottlingException);
     }
@@ -225,7 +231,7 @@ mod tests {
         }
         let other = account("444455556666");
         let rsa = sign("RSASSA_PKCS1_V1_5_SHA_256");
-        let admitted = throttle.admit_at(Duration::ZERO, &region("eu-west-3"), other, &rsa);
+        let admitted = throttle.admit_at(Duration::ZERO, &region("eu-west-3"), other, &rsa, &[]);
         assert_eq!(admitted, Ok(()));
     }
 
@@ -237,7 +243,7 @@ mod tests {
         let admit = |now, accounts: std::ops::Range<usize>| {
             for number in accounts {
                 let account = account(&format!("{number:012}"));
-                let admitted = throttle.admit_at(now, &here, account, &create);
+                let admitted = throttle.admit_at(now, &here, account, &create, &[]);
                 assert_eq!(admitted, Ok(()));
             }
             let buckets = throttle.buckets.lock().unwrap();
@@ -260,15 +266,36 @@ mod tests {
     }
 
     #[test]
+    fn each_key_pair_spec_has_its_own_quota() {
+        let throttle = Throttle::new(1.0);
+        for (spec, expected) in [
+            ("ECC_NIST_P256", 100),
+            ("ECC_NIST_P384", 100),
+            ("ECC_NIST_P521", 100),
+            ("ECC_SECG_P256K1", 100),
+            ("ECC_NIST_EDWARDS25519", 100),
+            ("RSA_2048", 20),
+            ("RSA_3072", 4),
+            ("RSA_4096", 1),
+        ] {
+            let pair = Request::GenerateDataKeyPair(v1::GenerateDataKeyPairRequest {
+                key_pair_spec: Some(spec.into()),
+                ..Default::default()
+            });
+            assert_eq!(taken(&throttle, SECOND, "eu-west-3", &pair), expected);
+        }
+    }
+
+    #[test]
     fn a_quota_below_one_allows_one_in_its_time() {
         let throttle = Throttle::new(1.0);
         let pair = Request::GenerateDataKeyPair(v1::GenerateDataKeyPairRequest {
             key_pair_spec: Some("RSA_4096".into()),
             ..Default::default()
         });
-        assert_eq!(taken(&throttle, Duration::ZERO, "eu-west-3", &pair), 1);
-        assert_eq!(taken(&throttle, SECOND * 9, "eu-west-3", &pair), 0);
-        assert_eq!(taken(&throttle, SECOND * 20, "eu-west-3", &pair), 1);
+        assert_eq!(taken(&throttle, Duration::ZERO, "cn-north-1", &pair), 1);
+        assert_eq!(taken(&throttle, SECOND * 9, "cn-north-1", &pair), 0);
+        assert_eq!(taken(&throttle, SECOND * 20, "cn-north-1", &pair), 1);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use meridian_kms::{AccountId, KmsError, RegionName, Request};
+use meridian_kms::{AccountId, KmsError, RegionName, Request, StoreRef};
 use meridian_proto::validation_message;
 
 use crate::limits::throttle::Throttle;
@@ -19,10 +19,18 @@ impl Validator {
         region: &RegionName,
         account: AccountId,
         request: &Request,
+        stores: impl FnOnce() -> Vec<StoreRef>,
     ) -> Result<(), KmsError> {
         reject_violations(&request.violations())?;
+        if let Request::CreateKey(_) | Request::PutKeyPolicy(_) | Request::ReplicateKey(_) = request
+            && let Some(policy) = request.text_member("Policy")
+        {
+            for warning in meridian_iam::unknown_service_warnings(policy) {
+                tracing::warn!("{warning}");
+            }
+        }
         match &self.throttle {
-            Some(throttle) => throttle.admit(region, account, request),
+            Some(throttle) => throttle.admit(region, account, request, &stores()),
             None => Ok(()),
         }
     }

@@ -50,7 +50,6 @@ impl Region {
         let own = cx.caller.account;
         let Some(key) = self.key_by_id(own, id) else {
             // Judged as somebody else's: a stranger does not hear whether it exists.
-            // fidelity: assumed, Decrypt without KeyId is refused in the same words as with one.
             let account = own.next().unwrap_or_default();
             let elsewhere = KeyRef { account, id }.arn(self.name());
             let error = self.denied_as(Subject::Ciphertext, cx, action, &elsewhere);

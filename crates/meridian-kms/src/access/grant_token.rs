@@ -1,6 +1,6 @@
 //! Grant tokens as requests carry them: they name grants of this region, and
-//! make them usable before they have spread. Any other text is an
-//! InvalidGrantTokenException.
+//! make them usable before they have spread. Any other text is ignored, except by
+//! RetireGrant.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -30,19 +30,14 @@ pub(crate) fn open(cx: &Context<'_>, token: &str) -> Result<(KeyRef, GrantId), K
     named.ok_or_else(invalid)
 }
 
-/// The grants that the tokens of the request name.
-pub(crate) fn named(cx: &Context<'_>) -> Result<Vec<(KeyRef, GrantId)>, KmsError> {
+/// The grants that the tokens of the request name. A token can only add permissions.
+// fidelity: assumed, CreateGrant, DescribeKey and GetPublicKey also ignore an invalid token.
+pub(crate) fn named(cx: &Context<'_>) -> Vec<(KeyRef, GrantId)> {
     let tokens = match cx.request.member("GrantTokens") {
         Some(MemberValue::Texts(tokens)) => tokens,
         _ => &[],
     };
-    tokens.iter().map(|token| open(cx, token)).collect()
-}
-
-/// Checks that the grant tokens of the request are some, whatever they are for. That of a grant
-/// that has ended counts as none.
-pub(crate) fn check(cx: &Context<'_>) -> Result<(), KmsError> {
-    named(cx).map(drop)
+    tokens.iter().filter_map(|it| open(cx, it).ok()).collect()
 }
 
 impl Region {

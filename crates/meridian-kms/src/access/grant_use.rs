@@ -31,7 +31,7 @@ impl Key {
         };
         let older = older.key(&self.key).into_iter();
         let spread = older.flat_map(|key| key.grants.values()).map(gives);
-        let tokens = grant_token::named(cx).unwrap_or_default();
+        let tokens = grant_token::named(cx);
         let shown = tokens.iter().filter(|(key, _)| *key == self.key);
         let shown = shown.filter_map(|(_, id)| self.grants.get(id)).map(gives);
         strongest(spread.chain(shown))

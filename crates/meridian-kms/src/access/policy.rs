@@ -1,7 +1,7 @@
 //! Key policies: the default one, what a key says by its own, and what a
 //! request may put.
 
-use meridian_iam::{PolicyDocument, PolicyError, replace_principals, rewrite};
+use meridian_iam::{PolicyDocument, PolicyError, replace_principals, rewrite, validate_principals};
 
 use crate::access::resource_share;
 use crate::arn::{AccountId, KeyRef, RegionName};
@@ -77,7 +77,10 @@ pub(crate) fn check(
     let document = match cx.authority {
         // A seed file may have a policy that AWS would reject.
         Authority::Operator => PolicyDocument::parse(text),
-        Authority::Open | Authority::Enforced(_) => PolicyDocument::validate(text),
+        Authority::Open | Authority::Enforced(_) => PolicyDocument::validate(text).and_then(|it| {
+            let is_cluster_region = |name: &str| cx.regions.iter().any(|it| it.as_str() == name);
+            validate_principals(text, region.name().as_str(), &is_cluster_region).map(|()| it)
+        }),
     };
     let document = document.map_err(malformed)?;
     if !document.identities().all(|it| cx.may_name(it)) {

@@ -3,6 +3,7 @@
 use meridian_crypto::MaterialId;
 
 use crate::arn::{AliasRef, KeyRef, RegionName};
+use crate::key_store::StoreRef;
 use crate::region::Region;
 use crate::request::{Caller, Request, Response};
 
@@ -61,6 +62,38 @@ impl Region {
             Some(key) => Some(key.key.arn(self.name())),
             None => self.keys_meant(caller, request).into_iter().next(),
         }
+    }
+
+    /// The custom key stores in which a request runs a cryptographic operation.
+    pub fn key_stores_used(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
+        let account = caller.account;
+        if let Request::GenerateRandom(it) = request {
+            let ids = it
+                .custom_key_store_id
+                .iter()
+                .filter_map(|id| id.parse().ok());
+            return ids.map(|id| StoreRef { account, id }).collect();
+        }
+        if !request.operation().is_use() {
+            return Vec::new();
+        }
+        let needed = request.ciphertext().and_then(meridian_crypto::key_needed);
+        let named = request
+            .named_keys()
+            .filter_map(|name| self.key(&self.meant(caller, name)?));
+        let keys = needed
+            .and_then(|id| self.key_by_id(account, id))
+            .into_iter()
+            .chain(named);
+        let stores = keys.filter_map(|key| {
+            Some(StoreRef {
+                account: key.key.account,
+                id: key.custody.as_ref()?.store.clone(),
+            })
+        });
+        let mut stores: Vec<_> = stores.collect();
+        stores.dedup();
+        stores
     }
 
     /// Does a request encrypt with a key whose materials have no ID that AWS

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_iam::signature::date;
-use meridian_iam::{PolicyDocument, PolicyError};
+use meridian_iam::{PolicyDocument, PolicyError, legacy_arn, principal_outside};
 
 use super::page::{self, Page};
 use super::plan::QueryContext;
@@ -142,7 +142,14 @@ fn trust(cx: &QueryContext<'_>, parameter: &str) -> Result<String, IamError> {
         }
     })?;
     let mut named = policy.identities();
-    match named.find(|arn| !cx.known.may_exist(arn, &cx.caller.principal)) {
+    let unknown = named.find(|arn| !cx.known.may_exist(arn, &cx.caller.principal));
+    // A caller with a legacy ARN is in the partition of its region.
+    let signed_for = cx.caller.client.signed_region.as_ref();
+    let legacy = signed_for
+        .map(|it| it.partition())
+        .filter(|it| legacy_arn::was_aws(it));
+    let outside = principal_outside(text, legacy.unwrap_or(cx.partition()));
+    match unknown.or(outside.as_deref()) {
         None => Ok(cx.known.with_ids(text)),
         Some(arn) => {
             let message = format!("Invalid principal in policy: \"AWS\":\"{arn}\"");

@@ -213,7 +213,10 @@ impl Grant {
         here: &RegionName,
         known: Option<Known<'_>>,
     ) -> v1::GrantListEntry {
-        let operations = self.operations.iter().map(|it| it.name().to_owned());
+        // fidelity: assumed, the order of the enum. Recordings show only that Decrypt is first.
+        let mut operations = self.operations.clone();
+        operations.sort();
+        let operations = operations.iter().map(|it| it.name().to_owned());
         v1::GrantListEntry {
             key_id: Some(key.arn(here)),
             grant_id: Some(id.to_string()),

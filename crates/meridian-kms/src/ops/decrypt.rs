@@ -4,7 +4,6 @@
 use meridian_proto::v1::{DecryptRequest, DecryptResponse};
 
 use crate::cryptography::{self, Source, recipient};
-use crate::error::KmsError;
 use crate::key_set::SYMMETRIC_DEFAULT;
 use crate::planning::suitability;
 use crate::region::Region;
@@ -25,7 +24,7 @@ pub fn plan(
         cryptography::stop_dry_run(request.dry_run)?;
     }
     let Some(blob) = &request.ciphertext_blob else {
-        return Err(KmsError::validation("CiphertextBlob must not be null").into());
+        return Err(cryptography::missing_ciphertext().into());
     };
     let source = Source {
         operation: Operation::Decrypt,
@@ -206,7 +205,8 @@ mod tests {
         };
         assert_eq!(
             refusal(us.call(without)),
-            "ValidationException: CiphertextBlob must not be null"
+            "ValidationException: 1 validation error detected: Value null at 'ciphertextBlob' \
+             failed to satisfy constraint: Member must not be null"
         );
         let enclave = DecryptRequest {
             recipient: Some(RecipientInfo::default()),

@@ -16,7 +16,10 @@ pub fn plan(
 ) -> Result<ListResourceTagsResponse, KmsError> {
     let limit = page::limit(request.limit, 50)?;
     let key = region.admit(cx, Operation::ListResourceTags, &request.key_id)?;
-    let after: Option<String> = page::position(&request.marker)?;
+    let after: Option<String> = page::position(&request.marker).map_err(|error| {
+        let marker = request.marker.as_deref().unwrap_or_default();
+        KmsError::new(error.code, format!("Invalid NextMarker: {marker}"))
+    })?;
     let rest = key
         .tags
         .iter()
@@ -56,6 +59,9 @@ mod tests {
         let second = list(first.next_marker).unwrap();
         assert_eq!(second.tags, [tag("c", "3")]);
         assert_eq!((second.truncated, second.next_marker), (Some(false), None));
-        assert_eq!(refusal(list(Some("%".into()))), "InvalidMarkerException");
+        assert_eq!(
+            refusal(list(Some("%".into()))),
+            "InvalidMarkerException: Invalid NextMarker: %"
+        );
     }
 }

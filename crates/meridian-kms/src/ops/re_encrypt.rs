@@ -5,7 +5,6 @@ use meridian_crypto::{CiphertextKind, KeySpec};
 use meridian_proto::v1::{ReEncryptRequest, ReEncryptResponse};
 
 use crate::cryptography::{self, Source, asymmetric};
-use crate::error::KmsError;
 use crate::key::metadata::shown_material;
 use crate::key_set::SYMMETRIC_DEFAULT;
 use crate::planning::suitability;
@@ -21,26 +20,31 @@ pub fn plan(
 ) -> Result<ReEncryptResponse, Halt> {
     let operation = Operation::ReEncrypt;
     let (to, to_key_id) = ("kms:ReEncryptTo", &request.destination_key_id);
-    region.find_visible(cx, to, required(to_key_id)?, Naming::KeyOrAlias)?;
     let ignores = cryptography::ignores_ciphertext(request.dry_run, &request.dry_run_modifiers);
-    let decrypted = if ignores {
-        let action = "kms:ReEncryptFrom";
-        let key = region.admit_use_as(cx, operation, action, &request.source_key_id)?;
-        let algorithm = request.source_encryption_algorithm.as_deref();
-        suitability::check_algorithm(key, algorithm.unwrap_or(SYMMETRIC_DEFAULT))?;
-        None
-    } else {
-        let Some(blob) = &request.ciphertext_blob else {
-            return Err(KmsError::validation("CiphertextBlob must not be null").into());
-        };
-        let source = Source {
-            operation,
-            blob,
-            key_id: request.source_key_id.as_deref(),
-            algorithm: &request.source_encryption_algorithm,
-            context: &request.source_encryption_context,
-        };
-        Some(cryptography::decrypt(region, cx, &source)?)
+    let blob = match &request.ciphertext_blob {
+        _ if ignores => None,
+        None => return Err(cryptography::missing_ciphertext().into()),
+        Some(blob) => Some(blob),
+    };
+    region.find_visible(cx, to, required(to_key_id)?, Naming::KeyOrAlias)?;
+    let decrypted = match blob {
+        None => {
+            let action = "kms:ReEncryptFrom";
+            let key = region.admit_use_as(cx, operation, action, &request.source_key_id)?;
+            let algorithm = request.source_encryption_algorithm.as_deref();
+            suitability::check_algorithm(key, algorithm.unwrap_or(SYMMETRIC_DEFAULT))?;
+            None
+        }
+        Some(blob) => {
+            let source = Source {
+                operation,
+                blob,
+                key_id: request.source_key_id.as_deref(),
+                algorithm: &request.source_encryption_algorithm,
+                context: &request.source_encryption_context,
+            };
+            Some(cryptography::decrypt(region, cx, &source)?)
+        }
     };
     let destination = region.admit_use_as(cx, operation, to, to_key_id)?;
     let algorithm = &request.destination_encryption_algorithm;
@@ -58,7 +62,7 @@ pub fn plan(
     };
     cryptography::stop_dry_run(request.dry_run)?;
     let Some(decrypted) = decrypted else {
-        return Err(KmsError::validation("CiphertextBlob must not be null").into());
+        return Err(cryptography::missing_ciphertext().into());
     };
     let (blob, material, algorithm) = match rsa {
         Some(encryption) => {

@@ -1,13 +1,12 @@
 //! The fixed order of checks that every operation on a key passes: find it,
-//! authorize, kind of key, role in its set, key state. Asked in `plan` and, on
+//! authorize, key usage, origin, role in its set, key state, key spec. Asked in `plan` and, on
 //! the state of that moment, again in `apply`.
 
 use std::sync::Arc;
 
 use meridian_crypto::KeySpec;
 
-use crate::access::grant_token;
-use crate::arn::{KeyArn, KeyRef, RegionName};
+use crate::arn::{KeyArn, KeyId, KeyRef};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::Key;
 use crate::key_set::{KeyState, Origin};
@@ -50,8 +49,8 @@ impl Region {
         key_id: &Option<String>,
     ) -> Result<&Arc<Key>, KmsError> {
         let key = self.find_allowed(cx, action, required(key_id)?, Naming::KeyOrAlias)?;
-        self.check(operation, key)?;
         suitability::check_usage(operation, key, self.name())?;
+        self.check(operation, key)?;
         Ok(key)
     }
 
@@ -74,7 +73,6 @@ impl Region {
         naming: Naming,
     ) -> Result<&Arc<Key>, KmsError> {
         let key = self.find_visible(cx, action, key_id, naming)?;
-        grant_token::check(cx)?;
         self.authorize(cx, action, key)?;
         Ok(key)
     }
@@ -91,8 +89,13 @@ impl Region {
         let (account, resource) = self.take_apart(cx.caller, key_id)?;
         let elsewhere = || self.denied_elsewhere(cx, action, key_id);
         let account = account.ok_or_else(elsewhere)?;
+        let is_key_arn = resource.len() < key_id.len() && !resource.starts_with("alias/");
         let found = self.locate(account, resource, naming);
         found.map_err(|error| match account == cx.caller.account {
+            // AWS quotes a malformed ID only if it is not part of an ARN.
+            true if is_key_arn && resource.parse::<KeyId>().is_err() => {
+                KmsError::not_found(format!("Invalid keyId {resource}"))
+            }
             true => error,
             false => elsewhere(),
         })
@@ -112,18 +115,18 @@ impl Region {
         }
     }
 
-    /// Kind of key, role in the set, key state: what can change between plan
-    /// and apply.
+    /// The checks that `apply` repeats: origin, role in the set, key state and key spec.
     pub(crate) fn check(&self, operation: Operation, key: &Key) -> Result<(), KmsError> {
         self.check_nature(operation, key)?;
-        self.check_state(operation, key)
+        self.check_state(operation, key)?;
+        check_spec(operation, key)
     }
 
-    /// Kind of key and role in the set.
+    /// Origin and role in the set.
     pub(crate) fn check_nature(&self, operation: Operation, key: &Key) -> Result<(), KmsError> {
         let here = self.name();
         let arn = key.key.arn_in(here);
-        check_kind(operation, key, here, arn)?;
+        check_kind(operation, key, arn)?;
         check_role(operation, key, arn)
     }
 
@@ -145,14 +148,8 @@ impl Region {
 }
 
 /// Does the operation exist for keys of this origin?
-fn check_kind(
-    operation: Operation,
-    key: &Key,
-    here: &RegionName,
-    arn: KeyArn<'_>,
-) -> Result<(), KmsError> {
+fn check_kind(operation: Operation, key: &Key, arn: KeyArn<'_>) -> Result<(), KmsError> {
     let origin = key.shared.origin;
-    check_spec(operation, key, here)?;
     let only = match operation {
         Operation::GetParametersForImport
         | Operation::ImportKeyMaterial
@@ -180,16 +177,14 @@ fn check_kind(
 }
 
 /// Does the operation exist for keys of this spec?
-fn check_spec(operation: Operation, key: &Key, here: &RegionName) -> Result<(), KmsError> {
+fn check_spec(operation: Operation, key: &Key) -> Result<(), KmsError> {
     let spec = key.shared.spec;
     let exists = match operation {
-        Operation::GetPublicKey => spec.is_asymmetric(),
-        // What keys of other origins hear is their origin.
-        Operation::EnableKeyRotation if key.shared.origin == Origin::AwsKms => {
-            spec == KeySpec::SymmetricDefault
+        // GetPublicKey itself reports missing material, which comes before the spec.
+        Operation::GetPublicKey => {
+            spec.is_asymmetric() || key.state_by_material() == KeyState::PendingImport
         }
-        // Recorded: a disabled key and an empty imported one hear of their state first.
-        Operation::RotateKeyOnDemand if !operation.refused_in().contains(&key.state(here)) => {
+        Operation::EnableKeyRotation | Operation::RotateKeyOnDemand => {
             spec == KeySpec::SymmetricDefault
         }
         _ => true,
@@ -367,16 +362,17 @@ mod tests {
     }
 
     #[test]
-    fn a_grant_token_is_unknown_before_the_state_is_looked_at() {
+    fn an_invalid_grant_token_does_not_hide_the_key_state() {
         let (mut us, key) = us_with_alias();
         us.disable(&key).unwrap();
+        let disabled = format!("DisabledException: {} is disabled.", us.arn(&key));
         let request = meridian_proto::v1::EncryptRequest {
             key_id: Some(key),
             plaintext: Some("x".into()),
             grant_tokens: vec!["token".into()],
             ..Default::default()
         };
-        assert_eq!(refusal(us.call(request)), "InvalidGrantTokenException");
+        assert_eq!(refusal(us.call(request)), disabled);
     }
 
     #[test]

@@ -68,7 +68,7 @@ fn own_alias<'a>(named: &'a str, account: AccountId, here: &RegionName) -> Optio
 
 /// The aliases that every account has, whether their keys have been made or not.
 pub(crate) fn aliases() -> impl Iterator<Item = AliasName> {
-    let services = managed_service::ALL.iter();
+    let services = managed_service::LISTED.iter();
     services.map(|service| alias_name(service.id))
 }
 

@@ -11,7 +11,10 @@ pub(crate) struct ManagedService {
 
 impl ManagedService {
     pub(crate) fn find(id: &str) -> Option<&'static ManagedService> {
-        ALL.iter().find(|service| service.id == id)
+        LISTED
+            .iter()
+            .chain(UNLISTED)
+            .find(|service| service.id == id)
     }
 
     /// How AWS describes the key.
@@ -25,10 +28,10 @@ const fn service(id: &'static str, name: &'static str, protects: &'static str) -
     ManagedService { id, name, protects }
 }
 
-/// All of them, by alias.
+/// The services whose aliases ListAliases shows before their keys exist.
 // fidelity: assumed, what the keys of Connect, DMS, OpenSearch, FSx, MSK, Kinesis Video,
-// Lightsail, Redshift, SNS, WorkSpaces and X-Ray are said to protect.
-pub(crate) const ALL: &[ManagedService] = &[
+// Lightsail, Redshift, SNS, WorkSpaces and X-Ray, and the unlisted keys, are said to protect.
+pub(crate) const LISTED: &[ManagedService] = &[
     service("acm", "ACM", "private keys"),
     service("backup", "Backup", "data"),
     service("codecommit", "CodeCommit", "repositories"),
@@ -54,4 +57,18 @@ pub(crate) const ALL: &[ManagedService] = &[
     service("ssm", "SSM", "parameters"),
     service("workspaces", "WorkSpaces", "data"),
     service("xray", "X-Ray", "data"),
+];
+
+/// The services whose aliases appear with their keys. Listing them all would push an account's own
+/// aliases off the first page.
+const UNLISTED: &[ManagedService] = &[
+    service("cloud9", "Cloud9", "data"),
+    service("codeartifact", "CodeArtifact", "data"),
+    service("dax", "DAX", "data"),
+    service("ecr", "ECR", "data"),
+    service("kendra", "Kendra", "data"),
+    service("lex", "Lex", "data"),
+    service("mq", "MQ", "data"),
+    service("ses", "SES", "data"),
+    service("timestream", "Timestream", "data"),
 ];

@@ -1,5 +1,5 @@
-//! Does a key suit an operation? Asked after its state: first the usage, which
-//! admission does, then the algorithm.
+//! Does a key suit an operation? The usage is checked before the key state, and the
+//! algorithm after it.
 
 use meridian_crypto::{KeySpec, MessageType, SigningAlgorithm};
 
@@ -40,17 +40,20 @@ pub(crate) fn check_algorithm(key: &Key, algorithm: &str) -> Result<(), KmsError
 }
 
 /// Does a data key operation, which needs a symmetric key, get one?
-// fidelity: assumed, AWS's answer for RSA keys is not recorded.
 pub(crate) fn check_symmetric(key: &Key) -> Result<(), KmsError> {
-    check_algorithm(key, crate::key_set::SYMMETRIC_DEFAULT)
+    check_generates(key, "data key")
 }
 
 /// The same for data key pairs.
 pub(crate) fn check_makes_pairs(key: &Key) -> Result<(), KmsError> {
+    check_generates(key, "data key pair")
+}
+
+fn check_generates(key: &Key, what: &str) -> Result<(), KmsError> {
     match key.shared.spec.is_asymmetric() {
         true => Err(KmsError::new(
             ErrorCode::InvalidKeyUsageException,
-            "You cannot generate a data key pair with an asymmetric CMK",
+            format!("You cannot generate a {what} with an asymmetric CMK"),
         )),
         false => Ok(()),
     }

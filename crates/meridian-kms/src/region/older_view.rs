@@ -43,6 +43,12 @@ impl Region {
         view
     }
 
+    /// This view with the last uses of keys from another state.
+    pub fn with_uses_of(mut self, other: &Region) -> Region {
+        *self.uses_mut() = other.uses().clone();
+        self
+    }
+
     /// This region, but for one part as it was in an older value. Keys that did
     /// not exist then are as they are; keys that are gone stay gone.
     pub fn with_older(&self, older: &Region, part: OlderPart) -> Region {

@@ -17,7 +17,22 @@ pub const USES_PER_ENTRY_MAX: usize = 1000;
 /// The last use of each key, as small as it can be noted.
 pub struct KeyUses {
     hasher: DefaultHashBuilder,
-    shards: [Mutex<HashMap<KeyRef, Noted>>; SHARDS],
+    shards: [Mutex<HashMap<KeyRef, Unreported>>; SHARDS],
+}
+
+/// The first use is kept so that a delay cannot hide a key in constant use forever.
+struct Unreported {
+    first: Noted,
+    last: Noted,
+}
+
+impl From<Noted> for Unreported {
+    fn from(noted: Noted) -> Unreported {
+        Unreported {
+            first: noted,
+            last: noted,
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -45,41 +60,49 @@ impl KeyUses {
             at,
             request_id,
         };
-        self.shard(&key).insert(key, noted);
+        self.shard(&key).entry(key).or_insert(noted.into()).last = noted;
     }
 
-    /// Takes out all uses. The caller puts them back if they could not be reported.
-    pub fn take(&self) -> Vec<(KeyRef, Use)> {
-        let mut uses = Vec::new();
+    /// Takes out the last use of each key, or the last one up to a time. The caller puts them back
+    /// if they could not be reported.
+    pub fn take(&self, until: Option<Timestamp>) -> Vec<(KeyRef, Use)> {
+        let is_due = |it: &Noted| until.is_none_or(|until| it.at <= until);
+        let mut due = Vec::new();
         for shard in &self.shards {
-            let noted = std::mem::take(&mut *lock(shard));
-            uses.extend(noted.into_iter().map(|(key, noted)| {
-                let noted = Use {
-                    operation: noted.operation.name().to_owned(),
-                    at: noted.at,
-                    request_id: noted.request_id.to_string(),
-                };
-                (key, noted)
-            }));
+            let mut shard = lock(shard);
+            shard.retain(|key, it| {
+                if let Some(noted) = [it.last, it.first].into_iter().find(is_due) {
+                    due.push((*key, noted));
+                    it.first = it.last;
+                }
+                !is_due(&it.last)
+            });
+            shard.shrink_to_fit();
         }
-        uses
+        let to_use = |noted: Noted| Use {
+            operation: noted.operation.name().to_owned(),
+            at: noted.at,
+            request_id: noted.request_id.to_string(),
+        };
+        due.into_iter().map(|(key, it)| (key, to_use(it))).collect()
     }
 
-    /// Puts uses back, except where there is a later one.
+    /// Puts uses back, before any later ones.
     pub fn put_back(&self, uses: Vec<(KeyRef, Use)>) {
         for (key, noted) in uses {
             if let Some(operation) = Operation::from_name(&noted.operation) {
                 let request_id = Uuid::try_parse(&noted.request_id).unwrap_or_default();
-                self.shard(&key).entry(key).or_insert(Noted {
+                let noted = Noted {
                     operation,
                     at: noted.at,
                     request_id,
-                });
+                };
+                self.shard(&key).entry(key).or_insert(noted.into()).first = noted;
             }
         }
     }
 
-    fn shard(&self, key: &KeyRef) -> MutexGuard<'_, HashMap<KeyRef, Noted>> {
+    fn shard(&self, key: &KeyRef) -> MutexGuard<'_, HashMap<KeyRef, Unreported>> {
         let hash = self.hasher.hash_one(key);
         let at = usize::try_from(hash % SHARDS as u64).unwrap_or_default();
         lock(&self.shards[at])
@@ -111,7 +134,7 @@ mod tests {
         uses.note(one, Operation::Encrypt, Timestamp(1), REQUEST);
         uses.note(one, Operation::Decrypt, Timestamp(2), REQUEST);
         uses.note(two, Operation::Encrypt, Timestamp(3), REQUEST);
-        let mut taken = uses.take();
+        let mut taken = uses.take(None);
         taken.sort_by_key(|(_, it)| it.at);
         let short: Vec<_> = taken
             .iter()
@@ -119,7 +142,7 @@ mod tests {
             .collect();
         assert_eq!(short, [(one, "Decrypt", 2), (two, "Encrypt", 3)]);
         assert_eq!(taken[0].1.request_id, REQUEST);
-        assert!(uses.take().is_empty());
+        assert!(uses.take(None).is_empty());
     }
 
     #[test]
@@ -127,9 +150,9 @@ mod tests {
         let uses = KeyUses::default();
         let one = key("1234abcd-12ab-34cd-56ef-1234567890ab");
         uses.note(one, Operation::Encrypt, Timestamp(1), REQUEST);
-        let taken = uses.take();
+        let taken = uses.take(None);
         uses.note(one, Operation::Decrypt, Timestamp(2), REQUEST);
         uses.put_back(taken);
-        assert_eq!(uses.take()[0].1.operation, "Decrypt");
+        assert_eq!(uses.take(None)[0].1.operation, "Decrypt");
     }
 }

@@ -1,5 +1,5 @@
 //! Has the region agree on which keys this node has used: every ten seconds, and before
-//! GetKeyLastUsage.
+//! GetKeyLastUsage. A profile delays each use, by the region's clock.
 //!
 //! One task does this for all callers, so that nobody misses uses that another caller is just
 //! reporting, and nothing is lost if a caller hangs up.
@@ -40,7 +40,7 @@ impl UsageFlush {
         (UsageFlush(sender), waiting)
     }
 
-    /// Reports every use before this call. Returns when the region has committed them, or cannot at
+    /// Reports every use that is due. Returns when the region has committed them, or cannot at
     /// the moment.
     pub async fn flush(&self) {
         let (done, told) = oneshot::channel();
@@ -61,12 +61,17 @@ pub async fn run(node: Arc<RaftNode>, uses: Arc<KeyUses>, waiting: FlushRequests
         let node = node.clone();
         async move { commit(&node, change).await }.boxed()
     };
-    serve(&uses, waiting, commit).await;
+    let until = || {
+        let lag_ms = node.faults.current().profile()?.last_usage_lag_ms()?;
+        Some(node.now(&node.view.applied()).plus_ms(-lag_ms))
+    };
+    serve(&uses, waiting, until, commit).await;
 }
 
 async fn serve(
     uses: &KeyUses,
     mut waiting: FlushRequests,
+    until: impl Fn() -> Option<Timestamp>,
     commit: impl Fn(Change) -> BoxFuture<'static, bool>,
 ) {
     loop {
@@ -79,7 +84,7 @@ async fn serve(
         while let Ok(next) = waiting.try_recv() {
             answered.push(next);
         }
-        tell(uses, &commit).await;
+        tell(uses, until(), &commit).await;
         for done in answered {
             // The caller may have hung up.
             let _ = done.send(());
@@ -89,8 +94,12 @@ async fn serve(
 
 /// Reports the uses in parts. If the region does not commit a part, the rest is kept for the next
 /// time.
-async fn tell(uses: &KeyUses, commit: &impl Fn(Change) -> BoxFuture<'static, bool>) {
-    let taken = uses.take();
+async fn tell(
+    uses: &KeyUses,
+    until: Option<Timestamp>,
+    commit: &impl Fn(Change) -> BoxFuture<'static, bool>,
+) {
+    let taken = uses.take(until);
     let mut told = 0;
     for part in taken.chunks(USES_PER_ENTRY_MAX) {
         let uses = part.to_vec();
@@ -168,9 +177,9 @@ mod tests {
             let first = told.len() == 1;
             async move { first }.boxed()
         };
-        tell(&uses, &commit).await;
+        tell(&uses, None, &commit).await;
         assert_eq!(*told.lock().unwrap(), [USES_PER_ENTRY_MAX; 2]);
-        assert_eq!(uses.take().len(), USES_PER_ENTRY_MAX + 1);
+        assert_eq!(uses.take(None).len(), USES_PER_ENTRY_MAX + 1);
     }
 
     #[tokio::test]
@@ -194,7 +203,7 @@ mod tests {
                 () = usage.flush() => panic!("it is not told yet"),
                 () = begun.notified() => {}
             }
-            assert!(uses.take().is_empty(), "it is being told");
+            assert!(uses.take(None).is_empty(), "it is being told");
             let second = usage.flush();
             tokio::pin!(second);
             assert!(second.as_mut().now_or_never().is_none());
@@ -203,7 +212,7 @@ mod tests {
             assert_eq!(*told.lock().unwrap(), 1);
         };
         tokio::select! {
-            () = serve(&uses, waiting, commit) => panic!("it serves on"),
+            () = serve(&uses, waiting, || None, commit) => panic!("it serves on"),
             () = readers => {}
         }
     }

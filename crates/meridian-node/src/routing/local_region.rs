@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response, WATCH_KEY_SET};
+use meridian_kms::{Caller, Request, Response, StoreRef, WATCH_KEY_SET};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 use tokio::sync::watch;
@@ -236,6 +236,11 @@ impl Kms for LocalRegion {
     fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
         let picked = self.pick();
         picked.map_or_else(AuditContext::default, |kms| kms.seen(caller, request))
+    }
+
+    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
+        let picked = self.pick();
+        picked.map_or_else(Vec::new, |kms| kms.key_stores(caller, request))
     }
 
     fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {

@@ -5,10 +5,9 @@ use std::sync::{Arc, OnceLock, Weak};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_iam::is_aws_region;
 use meridian_kms::{Caller, RegionName, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
-
-use crate::topology::aws_regions::is_aws_region;
 
 /// Starts regions in this process while others run.
 pub trait StartRegion: Send + Sync {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response};
+use meridian_kms::{Caller, Request, Response, StoreRef};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 
@@ -65,6 +65,10 @@ impl Kms for WaitingNode {
 
     fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
         self.region.seen(caller, request)
+    }
+
+    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
+        self.region.key_stores(caller, request)
     }
 
     fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {

@@ -47,7 +47,7 @@ pub struct ClientCall<'a> {
     operator: Option<MakeChosen<'a>>,
     /// Taken once for a call.
     wrapping_key: OnceCell<Arc<WrappingKey>>,
-    /// Where a replica may go, if the call makes one.
+    /// The cluster's regions, if the request can name one for a replica or in a policy.
     regions: Vec<RegionName>,
     lookup: LeaderLookup<'a>,
 }
@@ -71,7 +71,9 @@ impl<'a> ClientCall<'a> {
             operator: None,
             wrapping_key: OnceCell::new(),
             regions: match request {
-                Request::ReplicateKey(_) => services.node.directory.names(),
+                Request::CreateKey(_) | Request::PutKeyPolicy(_) | Request::ReplicateKey(_) => {
+                    services.node.directory.names()
+                }
                 _ => Vec::new(),
             },
             lookup: LeaderLookup::new(&services.node),

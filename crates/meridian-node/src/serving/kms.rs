@@ -12,7 +12,7 @@ use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
     Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Reason, Request, Response,
-    is_of_unknown_region,
+    StoreRef, is_of_unknown_region,
 };
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::{Attempt, Views as _, may_answer_at_once, serve_at_leader};
@@ -271,6 +271,11 @@ impl Kms for NodeKms {
             keys: region.keys_meant(caller, request),
             hides_materials: region.hides_materials(caller, request),
         }
+    }
+
+    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
+        let region = self.services.node.view.applied();
+        region.key_stores_used(caller, request)
     }
 
     fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {

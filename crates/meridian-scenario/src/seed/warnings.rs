@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use meridian_iam::{PolicyDocument, PolicyError};
+use meridian_iam::{PolicyDocument, PolicyError, unknown_service_warnings, validate_principals};
 
 use crate::key_rules::{check_alias, key_variable, policy_text};
 use crate::seed::Seed;
@@ -58,10 +58,14 @@ impl Seed {
         }
         for key in &self.keys {
             if let Some(policy) = key.policy_text() {
-                let validated = PolicyDocument::validate(&policy);
+                let validated = PolicyDocument::validate(&policy).and_then(|it| {
+                    validate_principals(&policy, key.region.as_str(), &|_| false).map(|()| it)
+                });
                 check(format!("the policy of key {}", key.id()), validated);
             }
         }
+        let policies = self.keys.iter().filter_map(|it| it.policy_text());
+        warnings.extend(policies.flat_map(|it| unknown_service_warnings(&it)));
         warnings
     }
 }

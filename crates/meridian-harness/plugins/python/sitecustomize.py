@@ -40,7 +40,7 @@ def after_import(module: Any) -> None:
     elif module.__name__ == "tox.plugin.manager":
         import meridian_tox
 
-        module.MANAGER.manager.register(meridian_tox)
+        meridian_tox.install(module.MANAGER)
     else:
         plugin, function = PATCHES[module.__name__]
         getattr(__import__(plugin), function)(module)

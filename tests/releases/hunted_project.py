@@ -121,7 +121,11 @@ def hunt(program: Path, project: Path, flags: str = "", tests: str = "") -> Json
     return {
         "exit code": finished.returncode,
         "status": document["status"],
-        "findings": {it["id"]: pick(it, "severity kind test location accepted") for it in findings},
+        "findings": {
+            name: pick(it, "severity kind test location accepted")
+            for it in findings
+            for name in it.get("aliases") or [it["id"]]
+        },
         "again": {it["id"]: it["again"] for it in findings},
         "json": fields(document),
         "sarif": fields(sarif),

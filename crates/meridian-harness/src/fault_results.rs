@@ -122,7 +122,9 @@ impl FaultEvidence<'_> {
         let affected = requests.filter(|it| began && it.faults.contains(&index));
         let affected_calls = affected.count() as u64;
         let counts = match fault.effect {
-            TestEffect::OtherClient { .. } => FaultCounts::on_key(affected_calls),
+            TestEffect::OtherClient { .. } | TestEffect::Operator(_) => {
+                FaultCounts::on_key(affected_calls)
+            }
             _ => FaultCounts {
                 affected_calls,
                 ..self.counts(&fault_id(index))

@@ -115,6 +115,13 @@ impl RunResult {
         of_faults.chain(self.setup_warnings.iter().map(String::as_str))
     }
 
+    /// In a run with plugins: the variable that should have loaded one, if none has reported.
+    pub fn lost_plugin(&self) -> Option<&'static str> {
+        let mut requests = self.trace.requests.iter();
+        let has_reported = !self.trace.tests.is_empty() || requests.any(|it| it.client.has_plugin);
+        self.traffic.plugin_variable.filter(|_| !has_reported)
+    }
+
     /// The limits, then the steps.
     pub fn expectations(&self) -> impl Iterator<Item = &Case> {
         self.limits.iter().chain(&self.steps)

@@ -362,7 +362,11 @@ impl Runner<'_> {
         let keys = bindings.key_ids();
         RunResult {
             faults: evidence.results(),
-            limits: limits::cases(&scenario.limits, &analysis.application),
+            limits: [
+                limits::cases(&scenario.limits, &analysis.application),
+                crate::trace::balance::cases(&scenario.test_faults, &trace),
+            ]
+            .concat(),
             keys: keys
                 .map(|(name, id)| (name.to_owned(), id.to_string()))
                 .collect(),

@@ -3,17 +3,20 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use meridian_chaos::{Fault, Service};
+use meridian_chaos::{At, Effect, Fault, Service};
 use meridian_kms::Region;
 use meridian_node::Injection;
-use meridian_scenario::planned_fault::{FaultScope, PlannedAction, PlannedFault};
+use meridian_scenario::planned_fault::{
+    FaultScope, OUTAGE_ATTEMPTS, PlannedAction, PlannedFault, SDK_ATTEMPTS,
+};
 
 use crate::trace::TracedRequest;
 
 /// An outage ends for a client that keeps retrying, which would otherwise never finish: after so
 /// many failed requests in a row, or so many attempts of one request.
 const OUTAGE_REQUESTS: usize = 12;
-const OUTAGE_ATTEMPTS: usize = 10;
+/// How long one request may go on failing beyond the default number of attempts.
+const RETRY_TIME_MAX: Duration = Duration::from_secs(10);
 /// A brief outage ends after so many failed requests, and any outage once it has also lasted this long.
 const BRIEF_OUTAGE_REQUESTS: usize = 3;
 const OUTAGE_TIME: Duration = Duration::from_secs(3);
@@ -35,6 +38,8 @@ pub(crate) struct ActiveFault {
     counted: usize,
     /// All requests that an outage has refused.
     refused: usize,
+    /// When the requests that a quota has admitted are paid for.
+    quota_used_until: Instant,
 }
 
 impl ActiveFault {
@@ -61,6 +66,7 @@ impl ActiveFault {
             earlier_state: state,
             counted: 0,
             refused: 0,
+            quota_used_until: Instant::now(),
         }
     }
 
@@ -70,7 +76,19 @@ impl ActiveFault {
             .end
             .after
             .map(|it| Duration::from_millis(it.ms().unsigned_abs()));
-        lasting.is_some_and(|it| self.began.elapsed() >= it)
+        let has_attempts_left = matches!(self.planned.scope, FaultScope::Attempts(_))
+            && self.attempts < SDK_ATTEMPTS as u64;
+        !has_attempts_left && lasting.is_some_and(|it| self.began.elapsed() >= it)
+    }
+
+    /// Whether a closed connection stands in for silence, because a plugin makes a timeout of it.
+    pub fn times_out(&self, request: &TracedRequest) -> bool {
+        self.planned.scope == FaultScope::TestRequests
+            && request.client.can_time_out
+            && self
+                .scoped
+                .as_ref()
+                .is_some_and(|it| it.effect == Effect::Hang(()))
     }
 
     /// Adds the fault to the newest attempt of a request. Returns whether that can notice it.
@@ -81,7 +99,14 @@ impl ActiveFault {
         injection: &mut Injection,
     ) -> bool {
         let (trigger, request) = (&requests[self.trigger], &requests[index]);
-        if self.is_over || !request.shares_faults_with(trigger) {
+        let is_in_test = request.scope.test == trigger.scope.test;
+        let is_shared = match self.planned.scope {
+            // A fixture may have created the application.
+            FaultScope::LaterUses => is_in_test && !request.is_from_test_code(),
+            _ => request.shares_faults_with(trigger),
+        };
+        self.is_over |= self.planned.end.on_check && is_in_test && !is_shared;
+        if self.is_over || !is_shared {
             return false;
         }
         let (is_trigger, attempt) = (index == self.trigger, request.attempts.len());
@@ -89,13 +114,36 @@ impl ActiveFault {
             FaultScope::Attempts(first) => is_trigger && attempt <= first,
             FaultScope::TestRequests => self.is_in_outage(request, trigger),
             FaultScope::TestReads(part) => {
-                request.reads_change(part, trigger) && self.count(request)
+                request.reads_change(part, trigger) && !self.skips() && self.count(request)
+            }
+            FaultScope::SameList => {
+                request.operation == trigger.operation
+                    && request.region == trigger.region
+                    && (request.details.has_marker || request.path() == trigger.path())
+            }
+            FaultScope::AboveRate(per_second) => {
+                request.operation == trigger.operation
+                    && request.region == trigger.region
+                    && !self.admits(per_second)
+            }
+            FaultScope::LaterUses => {
+                self.is_over = !is_trigger && request.is_like(trigger);
+                request.uses_result_of(trigger) && !request.may_share_call_with(trigger)
             }
             FaultScope::Cluster => {
                 is_trigger || request.may_share_key_with(trigger) && self.count(request)
             }
         };
-        if let Some(fault) = self.scoped.clone().filter(|_| is_in_scope) {
+        if let Some(mut fault) = self.scoped.clone().filter(|_| is_in_scope) {
+            if self.times_out(request) {
+                Arc::make_mut(&mut fault).effect = Effect::Disconnect(());
+            }
+            // A session is valid in every region.
+            if request.region != trigger.region
+                && let At::Calls(calls) = &mut Arc::make_mut(&mut fault).at
+            {
+                calls.region = request.region.to_string();
+            }
             self.attempts += 1;
             // Of several faults, the last one in the scenario wins.
             match fault.is_on_reads() {
@@ -104,6 +152,23 @@ impl ActiveFault {
             }
         }
         is_in_scope
+    }
+
+    fn skips(&mut self) -> bool {
+        let skips = self.planned.skip > 0;
+        self.planned.skip -= usize::from(skips);
+        skips
+    }
+
+    /// A token bucket that holds the requests of one second.
+    fn admits(&mut self, per_second: u32) -> bool {
+        let (now, second) = (Instant::now(), Duration::from_secs(1));
+        let used_until = self.quota_used_until.max(now) + second / per_second;
+        let admits = used_until <= now + second;
+        if admits {
+            self.quota_used_until = used_until;
+        }
+        admits
     }
 
     /// Counts a request towards `until`. Returns whether the fault goes on.
@@ -128,7 +193,9 @@ impl ActiveFault {
             return false;
         }
         if request.attempts.len() > 1 {
-            self.is_over = request.attempts.len() > OUTAGE_ATTEMPTS;
+            let attempts = request.attempts.len();
+            self.is_over = attempts > self.planned.end.attempts
+                || (attempts > OUTAGE_ATTEMPTS && self.began.elapsed() > RETRY_TIME_MAX);
             return !self.is_over;
         }
         (self.counted, self.refused) = (self.counted + 1, self.refused + 1);
@@ -161,6 +228,7 @@ mod tests {
                 operation: words[1].into(),
                 key: None,
                 by_alias: true,
+                details: Default::default(),
                 target_region: None,
                 invocation: Some(words[2].into()),
                 request_id: String::new(),

@@ -7,7 +7,6 @@ mod libtest_log;
 mod plugins;
 mod tail;
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
@@ -82,14 +81,15 @@ impl RunnerFiles {
     }
 
     /// Tells the plugins that the SDK need not sleep before it retries this request, since its fault
-    /// counts attempts and not time.
-    pub fn allow_immediate_retry(&self, invocation: &str) {
+    /// counts attempts and not time. With `as_timeout`, they report its closed connection as a timeout.
+    pub fn allow_immediate_retry(&self, invocation: &str, as_timeout: bool) {
         if invocation
             .chars()
             .all(|it| it.is_ascii_alphanumeric() || it == '-')
         {
             // Without the file, the SDK sleeps as usual.
-            let _ = File::create(self.events_path.with_extension("retry").join(invocation));
+            let file = self.events_path.with_extension("retry").join(invocation);
+            let _ = std::fs::write(file, if as_timeout { "timeout" } else { "" });
         }
     }
 }

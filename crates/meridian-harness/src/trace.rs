@@ -1,5 +1,6 @@
 //! The tests of a run and their requests: who called what from where, and how it ended.
 
+pub mod balance;
 pub(crate) mod builder;
 
 use std::collections::BTreeMap;
@@ -7,8 +8,11 @@ use std::time::Duration;
 
 use meridian_chaos::Part;
 use meridian_kms::{KeyRef, Operation, RegionName};
+pub use meridian_node::CallDetails;
 use meridian_scenario::{Phase, TestFault};
 use serde::Deserialize;
+
+use crate::write_effect::WriteEffect;
 
 #[derive(Clone, Debug, Default)]
 pub struct Trace {
@@ -25,6 +29,35 @@ pub struct TestRecord {
     /// Nothing if the run ended first.
     pub outcome: Option<TestOutcome>,
     pub duration: Duration,
+    pub returned: Option<Returned>,
+}
+
+/// What a test got from the call into its application in which the last injected error happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Returned {
+    Raised,
+    /// A value that reports a failure.
+    Failure,
+    False,
+    Nothing,
+    /// A value that cannot hold an error, such as `True` or an empty list.
+    Plain,
+    #[serde(other)]
+    Other,
+}
+
+/// The type of a test's error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Category {
+    Assertion,
+    /// A programming error in the application.
+    Crash,
+    Connection,
+    Deadline,
+    #[serde(other)]
+    Error,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +77,9 @@ pub struct TestFailure {
     pub details: String,
     /// The test runner's own timeout ended the test.
     pub timed_out: bool,
+    /// These are known only from a plugin.
+    pub category: Option<Category>,
+    pub returned: Option<Returned>,
 }
 
 /// The part of a test that is running.
@@ -59,7 +95,7 @@ pub struct Scope {
 }
 
 /// A line of the project's own code.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
 #[serde(default)]
 pub struct Frame {
     /// Relative to the working directory, if it is inside.
@@ -84,11 +120,26 @@ pub struct TracedRequest {
     pub key_facts: Option<KeyFacts>,
     pub by_alias: bool,
     pub is_grpc: bool,
+    pub details: CallDetails,
+    pub client: Client,
+    pub effect: WriteEffect,
     /// The region of a new replica or a new primary.
     pub target_region: Option<RegionName>,
     pub attempts: Vec<Attempt>,
     /// The indexes of the test faults that it could notice.
     pub faults: Vec<usize>,
+}
+
+/// The client that has sent a request.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Client {
+    /// Where it was created, with its settings, if a plugin knows.
+    pub name: Option<String>,
+    /// An AWS SDK, whose retries can be told from the application's own.
+    pub is_sdk: bool,
+    pub has_plugin: bool,
+    /// A plugin can trigger its timeout early.
+    pub can_time_out: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,6 +152,11 @@ pub struct KeyFacts {
     pub is_imported: bool,
     /// RotateKeyOnDemand needs no import for it.
     pub can_rotate: bool,
+    /// An enabled, customer managed, symmetric key without a change under way.
+    pub is_steady: bool,
+    pub has_aliases: bool,
+    /// Its key material expires in one region days before it does in another.
+    pub expires_unevenly: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,7 +165,7 @@ pub struct Attempt {
     pub end: AttemptEnd,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AttemptEnd {
     Succeeded,
     /// With this error code, by the rules of KMS.
@@ -162,6 +218,40 @@ impl TracedRequest {
         self.stack.first().is_some_and(|it| it.in_test)
     }
 
+    /// The frames below the test's own, innermost first.
+    pub fn path(&self) -> &[Frame] {
+        let length = self.stack.iter().take_while(|it| !it.in_test).count();
+        &self.stack[..length]
+    }
+
+    /// Whether both may belong to one call of a test into its application. A stack that does not reach
+    /// the test, as in a thread or a plain program, cannot rule that out.
+    pub fn may_share_call_with(&self, other: &TracedRequest) -> bool {
+        let [own, others] = [self, other].map(|it| {
+            let (path, in_test) = it.stack.split_at(it.path().len());
+            in_test
+                .first()
+                .map(|line| (line, path.last().map(|it| &it.function)))
+        });
+        self.scope == other.scope && own.zip(others).is_none_or(|(own, others)| own == others)
+    }
+
+    /// Whether it may use the import token or the session that `issuing` got.
+    pub fn uses_result_of(&self, issuing: &TracedRequest) -> bool {
+        match (self.kms_operation(), issuing.kms_operation()) {
+            (Some(_), None) => self.details.has_session,
+            (Some(Operation::ImportKeyMaterial), _) => {
+                (&self.region, self.key) == (&issuing.region, issuing.key)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether it has the same operation, region and key.
+    pub fn is_like(&self, other: &TracedRequest) -> bool {
+        (&self.operation, &self.region, self.key) == (&other.operation, &other.region, other.key)
+    }
+
     /// Whether it is one of the calls that a fault counts until it begins.
     pub fn is_counted_by(&self, fault: &TestFault) -> bool {
         let is_from = |path: &String| {
@@ -204,6 +294,7 @@ impl TracedRequest {
             Part::Alias => operation == Operation::ListAliases,
             Part::Tag => operation == Operation::ListResourceTags,
             Part::Whole => self.key.is_some() || operation == Operation::ListKeys,
+            Part::Grants if operation == Operation::ListRetirableGrants => true,
             _ => self.key.is_some(),
         };
         depends && self.region == write.region && self.may_share_key_with(write)

@@ -6,18 +6,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
-use meridian_kms::{KeyRef, KeyState, Origin, RegionName, SYMMETRIC_DEFAULT};
+use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_node::{ArrivingCall, CallInterceptor, CallOutcome, Injection, Interception};
 use meridian_proto::v1::fault::{At, Effect};
-use meridian_scenario::planned_fault::{PlannedAction, PlannedFault};
+use meridian_scenario::planned_fault::{FaultScope, PlannedAction, PlannedFault};
 use meridian_scenario::{CallCounter, TestFault};
 
 use crate::app::AppEnv;
 use crate::connection::call_as_key_owner;
+use crate::key_facts::key_facts;
+use crate::operator::Operator;
 use crate::test_faults::ActiveFault;
 use crate::test_runner::{Plugins, RunnerFiles, TestEvent};
 use crate::trace::builder::TraceBuilder;
-use crate::trace::{AttemptEnd, KeyFacts, Trace};
+use crate::trace::{AttemptEnd, Trace};
 
 /// How often the runners' events are read while no call arrives.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -46,8 +48,15 @@ struct State {
 
 /// A change to a cluster, for the fault with an index.
 enum Change {
-    Begin(CallInterceptor, usize, PlannedAction, Option<KeyRef>),
-    End(CallInterceptor, usize),
+    /// With the region and the key of the trigger.
+    Begin(
+        CallInterceptor,
+        usize,
+        PlannedAction,
+        (RegionName, Option<KeyRef>),
+    ),
+    /// With a key whose regions must agree before the next request.
+    End(CallInterceptor, usize, Option<(RegionName, KeyRef)>),
 }
 
 impl Tracer {
@@ -108,7 +117,10 @@ impl Tracer {
 
     /// Notes a call of the application, and decides what happens to it.
     pub async fn intercept(self: Arc<Self>, cluster: usize, call: ArrivingCall) -> Interception {
-        let tracer = self.clone();
+        let (tracer, region) = (self.clone(), call.region.clone());
+        let is_write = Operation::from_name(&call.operation).is_some_and(Operation::is_write);
+        let interceptor = self.state().clusters[&cluster].clone();
+        let state_of_region = move || interceptor.leader_state_of(&region).filter(|_| is_write);
         // A client that gives up must not cancel the changes.
         let decided = tokio::spawn(async move {
             let _changing = tracer.changing.lock().await;
@@ -120,6 +132,10 @@ impl Tracer {
             return Interception::default();
         };
         let failure = injected_failure(&injection).unwrap_or(AttemptEnd::Failed);
+        let before = state_of_region();
+        let issues =
+            |it: &ActiveFault| it.trigger == request && it.planned.scope == FaultScope::LaterUses;
+        let expires_soon = self.state().active.values().any(|it| issues(&it.0));
         let after = move |outcome: CallOutcome| {
             async move {
                 let mut state = self.state();
@@ -127,11 +143,20 @@ impl Tracer {
                 request.key = request.key.or(outcome.clone().ok().flatten());
                 request.attempts[attempt].end =
                     outcome.map_or_else(failure, |_| AttemptEnd::Succeeded);
+                if let AttemptEnd::Succeeded | AttemptEnd::Lost(_) = request.attempts[attempt].end
+                    && let Some((before, after)) = before.zip(state_of_region())
+                {
+                    request.effect.add(&before, &after, request.key);
+                }
             }
             .boxed()
         };
         let after = Some(Box::new(after) as meridian_node::AfterCall);
-        Interception { injection, after }
+        Interception {
+            injection,
+            expires_soon,
+            after,
+        }
     }
 
     async fn carry_out(&self, changes: Vec<Change>) {
@@ -146,9 +171,18 @@ impl Tracer {
                         state.builder.trace.triggers[index] = None;
                     }
                 }
-                Change::End(cluster, index) => {
+                Change::End(cluster, index, key) => {
                     if let Err(error) = cluster.remove_fault(&fault_id(index)).await {
                         tracing::warn!(%error, "a test fault did not end");
+                    }
+                    if let Some((region, key)) = key {
+                        Operator {
+                            cluster: &cluster,
+                            region,
+                            key,
+                        }
+                        .wait_for_replication()
+                        .await;
                     }
                 }
             }
@@ -176,7 +210,11 @@ impl State {
         let builder = &self.builder;
         let ended = self.active.extract_if(.., |_, (it, _)| {
             let scope = &builder.trace.requests[it.trigger].scope;
-            it.is_over || it.has_expired() || !builder.is_current(scope)
+            let is_current = match it.planned.scope {
+                FaultScope::LaterUses => builder.is_running(scope),
+                _ => builder.is_current(scope),
+            };
+            it.is_over || it.has_expired() || !is_current
         });
         let mut changes = Vec::new();
         for (index, (fault, cluster)) in ended {
@@ -184,9 +222,15 @@ impl State {
             match (&fault.scoped, &fault.planned.action) {
                 (Some(scoped), _) => cluster.scoped_fault_ended(scoped, fault.attempts),
                 (None, PlannedAction::Inject(_)) => {
-                    changes.push(Change::End(cluster.clone(), index))
+                    let trigger = &builder.trace.requests[fault.trigger];
+                    let key = trigger.key.filter(|_| fault.planned.end.on_check);
+                    changes.push(Change::End(
+                        cluster.clone(),
+                        index,
+                        key.map(|it| (trigger.region.clone(), it)),
+                    ));
                 }
-                (None, PlannedAction::OtherClient { .. }) => {}
+                (None, PlannedAction::OtherClient { .. } | PlannedAction::Operator(_)) => {}
             }
         }
         changes
@@ -210,17 +254,29 @@ impl State {
         }
         let mut injection = Injection::default();
         let requests = &mut self.builder.trace.requests;
+        let (mut needs_backoff, mut times_out) = (false, false);
         for (number, (fault, _)) in &mut self.active {
-            if fault.apply(requests, index, &mut injection)
-                && !requests[index].faults.contains(number)
-            {
+            if !fault.apply(requests, index, &mut injection) {
+                continue;
+            }
+            let scope = fault.planned.scope;
+            needs_backoff |= matches!(scope, FaultScope::AboveRate(_));
+            times_out |= fault.times_out(&requests[index]);
+            if !requests[index].faults.contains(number) {
                 requests[index].faults.push(*number);
-                self.last_progress = Instant::now();
+                // These never end, so an application that polls under them makes no progress.
+                let is_endless = matches!(scope, FaultScope::SameList | FaultScope::LaterUses)
+                    || matches!(fault.planned.action, PlannedAction::Operator(_));
+                if !is_endless {
+                    self.last_progress = Instant::now();
+                }
             }
         }
         changes.extend(self.remove_ended_faults());
-        if let Some(id) = injected_failure(&injection).and(call.invocation.as_ref()) {
-            self.files.allow_immediate_retry(id);
+        if let Some(id) = injected_failure(&injection).and(call.invocation.as_ref())
+            && !needs_backoff
+        {
+            self.files.allow_immediate_retry(id, times_out);
         }
         ((index, attempt), injection, changes)
     }
@@ -241,7 +297,12 @@ impl State {
                 Some(scoped) => cluster.scoped_fault_began(scoped),
                 None => {
                     let action = fault.planned.action.clone();
-                    changes.push(Change::Begin(cluster.clone(), index, action, request.key));
+                    changes.push(Change::Begin(
+                        cluster.clone(),
+                        index,
+                        action,
+                        (request.region.clone(), request.key),
+                    ));
                 }
             }
             self.active.insert(index, (fault, number));
@@ -253,7 +314,7 @@ impl State {
 /// How an attempt with these faults ends, if they fail it.
 fn injected_failure(injection: &Injection) -> Option<fn(String) -> AttemptEnd> {
     let effects = || injection.faults.iter().map(|it| &it.effect);
-    if effects().any(|it| matches!(it, Effect::Refuse(_))) {
+    if effects().any(|it| matches!(it, Effect::Refuse(_) | Effect::Disconnect(()))) {
         return Some(AttemptEnd::Refused);
     }
     effects()
@@ -270,7 +331,7 @@ async fn begin(
     cluster: &CallInterceptor,
     index: usize,
     action: PlannedAction,
-    key: Option<KeyRef>,
+    (region, key): (RegionName, Option<KeyRef>),
 ) -> anyhow::Result<()> {
     match action {
         PlannedAction::Inject(fault) => {
@@ -282,34 +343,20 @@ async fn begin(
             let added = cluster.add_fault(fault).await;
             added.map_err(|status| anyhow!("{}", status.message()))
         }
+        PlannedAction::Operator(action) => {
+            let key = key.context("the call does not use a known key")?;
+            Operator {
+                cluster,
+                region,
+                key,
+            }
+            .run(action)
+            .await
+        }
         PlannedAction::OtherClient { operation, region } => {
             let key = key.context("the call does not use a known key")?;
             let answer = call_as_key_owner(cluster, &region, &operation, key).await?;
             answer.map(drop).map_err(|why| anyhow!(why))
         }
     }
-}
-
-fn key_facts(cluster: &CallInterceptor, region: &RegionName, key: &KeyRef) -> Option<KeyFacts> {
-    let state = cluster.state_of(region)?;
-    let found = state.key(key)?;
-    let shared = &found.shared;
-    let members = std::iter::once(&shared.primary).chain(shared.replicas.keys());
-    let others: Vec<RegionName> = members.filter(|it| *it != region).cloned().collect();
-    let is_usable = |name: &&RegionName| {
-        let state = cluster.state_of(name);
-        state.is_some_and(|it| {
-            it.key(key)
-                .is_some_and(|it| it.state(name) == KeyState::Enabled)
-        })
-    };
-    Some(KeyFacts {
-        primary: shared.primary.clone(),
-        usable_in: others.iter().filter(is_usable).cloned().collect(),
-        others,
-        is_imported: shared.origin == Origin::External,
-        can_rotate: shared.origin == Origin::AwsKms
-            && shared.spec.name() == SYMMETRIC_DEFAULT
-            && found.managed_for.is_none(),
-    })
 }

@@ -11,6 +11,9 @@ use crate::role::RoleUsage;
 
 /// Distinct services and rejections that are counted. Clients choose their names.
 const KINDS_MAX: usize = 16;
+/// The start of a user agent, and the variable that loads the plugin for that SDK.
+const PLUGIN_VARIABLES: [(&str, &str); 2] =
+    [("Boto3/", "PYTHONPATH"), ("aws-sdk-js/3", "NODE_OPTIONS")];
 const KEY_REQUESTS_MAX: usize = 50_000;
 
 #[derive(Default)]
@@ -22,6 +25,8 @@ pub(crate) struct Traffic {
     pub rejections: BTreeMap<Rejection, usize>,
     pub role_usage: RoleUsage,
     pub key_requests: Vec<KeyRequest>,
+    /// The variable through which the SDK of a request would have loaded a plugin.
+    pub plugin_variable: Option<&'static str>,
 }
 
 /// Why a request reached no region.
@@ -109,6 +114,10 @@ impl RequestListener for TrafficRecorder {
         }
         let caller = request.caller.as_deref();
         self.traffic().role_usage.add(caller, &request.operation);
+        let agent = request.user_agent.as_deref().unwrap_or_default();
+        if let Some((_, variable)) = PLUGIN_VARIABLES.iter().find(|it| agent.starts_with(it.0)) {
+            self.traffic().plugin_variable = Some(variable);
+        }
         if let (None, Some(reason)) = (&request.caller, &request.reason) {
             let rejection = match request.has_unknown_region() {
                 true => Rejection::UnknownRegion(request.region.clone().unwrap_or_default()),

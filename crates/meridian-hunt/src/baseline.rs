@@ -67,7 +67,7 @@ impl Baseline {
         let tried_all = report.status() != Status::NothingToTry
             && report.is_complete()
             && !report.is_restricted;
-        let is_fixed = |id: &&String| tried_all && report.findings.iter().all(|it| it.id != **id);
+        let is_fixed = |id: &&String| tried_all && report.findings.iter().all(|it| !it.has_id(id));
         self.entries
             .keys()
             .filter(is_fixed)

@@ -22,6 +22,13 @@ pub enum Rule {
     Rotation,
     Timeout,
     MissingMaterial,
+    Damage,
+    Pagination,
+    UnreadableKey,
+    OperatorChange,
+    Expiry,
+    Throttling,
+    Undecided,
 }
 
 impl Rule {
@@ -78,6 +85,34 @@ impl Rule {
             Rule::Timeout => (
                 "timeout",
                 "Give each request a timeout of a few seconds, and retry it when that expires.",
+            ),
+            Rule::Damage => (
+                "lasting-damage",
+                "The state of KMS differs from that of the fault-free run: finish or undo each change, or report that it failed.",
+            ),
+            Rule::Pagination => (
+                "pagination",
+                "Follow NextMarker until Truncated is false, or use the paginator of your SDK.",
+            ),
+            Rule::UnreadableKey => (
+                "unreadable-key",
+                "A list can have keys that you cannot read, or that are gone: skip such a key, and go on with the others.",
+            ),
+            Rule::OperatorChange => (
+                "operator-change",
+                "Read the key's regions and materials from KMS each time, and decrypt with the key ARN, not an alias.",
+            ),
+            Rule::Expiry => (
+                "expiry",
+                "Renew import tokens and sessions before they expire, and give key material the same expiration date in every region.",
+            ),
+            Rule::Throttling => (
+                "throttling",
+                "The application exceeds AWS's request quota by itself: limit its rate, or retry for longer with backoff.",
+            ),
+            Rule::Undecided => (
+                "undecided",
+                "The hunt cannot tell whether this result is wrong, or only not what the test expects: read the error.",
             ),
             Rule::MissingMaterial => (
                 "missing-material",

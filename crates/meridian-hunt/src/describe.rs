@@ -3,9 +3,10 @@
 use meridian_chaos::{At, Effect};
 use meridian_proto::v1::Fault;
 use meridian_proto::v1::stretch::Phase;
+use meridian_scenario::test_fault::OperatorAction;
 use meridian_scenario::{TestEffect, TestFault};
 
-use crate::rules::THROTTLED;
+use crate::rules::{DENIED, NOT_FOUND, THROTTLED};
 
 pub fn sentence(faults: &[TestFault]) -> String {
     let parts: Vec<String> = faults.iter().map(describe).collect();
@@ -16,12 +17,42 @@ fn describe(fault: &TestFault) -> String {
     let (call, region) = (fault.call_name(), &fault.region);
     let operation = call.trim_end_matches(&format!(" in {region}"));
     match &fault.effect {
+        TestEffect::Refuse { code, .. } if code == DENIED => {
+            format!("{call} is denied for one key")
+        }
+        TestEffect::Refuse { code, .. } if code == NOT_FOUND => {
+            format!("{call} does not find its key")
+        }
+        TestEffect::Disconnect => {
+            format!("{region} closes every connection, starting at {operation}")
+        }
+        TestEffect::Silence => format!("{region} stops responding at {operation}"),
+        TestEffect::Hold(to) => format!("{call} is not replicated to {to} {}", length(fault)),
+        TestEffect::ShortPages => format!("{call} needs more than one page"),
+        TestEffect::Quota => format!("{call} is throttled at AWS's request quota"),
+        TestEffect::Expire => {
+            format!("the token from {call} expires while the application keeps it")
+        }
+        TestEffect::Operator(action) => {
+            let change = match action {
+                OperatorAction::RotateImported => "the key rotates",
+                OperatorAction::LeavePending => "an operator leaves key material pending",
+                OperatorAction::MoveAliases => "the alias moves to a new key",
+                OperatorAction::MovePrimary => "the primary region moves",
+                OperatorAction::AddReplica => "an operator adds a replica",
+                OperatorAction::AwaitExpiry => "the key material's first expiration date passes",
+            };
+            format!("{change} just before {call}")
+        }
+        TestEffect::Stale(_) if fault.skip.is_some() => {
+            format!("a read misses the effect of {call} after another has seen it")
+        }
         TestEffect::Refuse { code, attempts } => match (code == THROTTLED, attempts) {
             (true, 1) => format!("{call} is throttled once"),
             (true, _) => format!("{call} is throttled for longer than the SDK retries"),
             (false, _) => format!("{call} fails with {code} for longer than the SDK retries"),
         },
-        TestEffect::Outage { code, brief } => match (code == THROTTLED, brief) {
+        TestEffect::Outage { code, brief, .. } => match (code == THROTTLED, brief) {
             (true, _) => format!("{region} throttles every request, starting at {operation}"),
             (false, false) => format!("{region} goes down at {operation}"),
             (false, true) => format!("{region} goes down at {operation} and then recovers"),
@@ -52,6 +83,9 @@ fn of_cluster(inner: &Fault, fault: &TestFault) -> Option<String> {
         (At::Keys(keys), Effect::Stretch(it)) => match (it.phase(), &keys.region) {
             (Phase::Updating, region) => {
                 format!("the change of the primary region to {region} is delayed {length}")
+            }
+            (Phase::Creating, region) => {
+                format!("the new replica does not appear in {region} {length}")
             }
             _ => format!("the rotation started by {call} stays in progress {length}"),
         },

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use meridian_harness::trace::{AttemptEnd, TestFailure, TracedRequest};
+use meridian_harness::trace::{AttemptEnd, Category, TestFailure, TracedRequest};
 
 use crate::suite::Suite;
 
@@ -22,6 +22,20 @@ const OPAQUE_MESSAGES: [&str; 4] = [
     "exit status ",
 ];
 
+/// How clients without a plugin report a closed connection.
+const CONNECTION_MESSAGES: [&str; 9] = [
+    "onnection",
+    "ECONNRESET",
+    "socket hang up",
+    "EOF",
+    "ReadTimeout",
+    "TimeoutError",
+    "Unable to execute HTTP request",
+    "dispatch failure",
+    "UNAVAILABLE",
+];
+const CLOSED: &str = "ConnectionReset";
+
 /// The failed request that the test's error names, by its request ID or its error code.
 pub fn named_in_error<'a>(
     requests: &[&'a TracedRequest],
@@ -31,7 +45,9 @@ pub fn named_in_error<'a>(
         let code = request.end().code()?;
         let names = |text: &str| {
             let has_message = || INJECTED_MESSAGES.iter().any(|it| text.contains(it));
-            text.contains(code) || request.end().is_injected() && has_message()
+            let is_closed =
+                || code == CLOSED && CONNECTION_MESSAGES.iter().any(|it| text.contains(it));
+            text.contains(code) || is_closed() || request.end().is_injected() && has_message()
         };
         // The outermost error comes first.
         let position = failure.details.find(&request.attempts.last()?.request_id);
@@ -45,7 +61,10 @@ pub fn named_in_error<'a>(
     let named = requests.iter().copied().filter_map(evidence);
     let named = named.max_by_key(|(evidence, _)| *evidence);
     // Such an error stands for the last request that failed, if that was refused.
-    let is_opaque = OPAQUE_MESSAGES
+    let is_opaque = matches!(
+        failure.category,
+        Some(Category::Connection | Category::Deadline)
+    ) || OPAQUE_MESSAGES
         .iter()
         .any(|it| failure.details.contains(it));
     let refused = requests
@@ -89,6 +108,15 @@ pub fn is_crash(failure: &TestFailure) -> bool {
         "panic: runtime error",
     ];
     CRASHES.iter().any(|it| failure.message.starts_with(it))
+}
+
+/// What the plugin says, or else what the text suggests.
+pub fn category(failure: &TestFailure) -> Option<Category> {
+    let is_assertion = failure.message.contains("Assert");
+    failure
+        .category
+        .or(is_crash(failure).then_some(Category::Crash))
+        .or(is_assertion.then_some(Category::Assertion))
 }
 
 /// The error in one line. Python's gRPC errors have their status and message on further lines.

@@ -1,10 +1,12 @@
 //! One cause of failures, with all that a team needs to repeat and fix it.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use meridian_harness::trace::{AttemptEnd, TracedRequest};
+use meridian_harness::trace::{AttemptEnd, Frame, TracedRequest};
 use meridian_scenario::Scenario;
 use meridian_scenario::writing::write_test_faults;
 use serde::Serialize;
@@ -32,6 +34,16 @@ pub struct Location {
     pub function: String,
 }
 
+impl From<&Frame> for Location {
+    fn from(frame: &Frame) -> Location {
+        Location {
+            file: frame.file.clone(),
+            line: frame.line,
+            function: frame.function.clone(),
+        }
+    }
+}
+
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.file, self.line)
@@ -41,7 +53,11 @@ impl fmt::Display for Location {
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
     pub id: String,
+    /// The IDs under which earlier releases reported it. Several findings can share one.
+    pub aliases: BTreeSet<String>,
     pub severity: Severity,
+    /// A wrong result or damage, of which the application gave no sign.
+    pub silent: bool,
     /// Nothing if it takes no fault.
     pub kind: Option<Kind>,
     /// The fault, as the end of a sentence that begins with "if".
@@ -52,6 +68,8 @@ pub struct Finding {
     /// The fatal call, and what it returned.
     pub location: Option<Location>,
     pub request: String,
+    /// The calls that led to it, outermost first.
+    pub path: Vec<Location>,
     /// The application's own error.
     pub failure: String,
     pub advice: &'static str,
@@ -79,9 +97,27 @@ impl Finding {
             (None, ..) => format!("without any fault, {}", self.failure),
             (_, Rule::GivesUp, _) => format!("gives up if {name}"),
             (_, Rule::KeyLeftOver, _) => format!("leaves a key behind if {name}"),
+            (_, Rule::Damage, _) => format!("does lasting damage if {name}"),
+            (_, Rule::Undecided, _) => format!("may go wrong if {name}"),
             (_, _, true) => format!("sometimes fails if {name}"),
             (_, _, false) => format!("fails if {name}"),
         }
+    }
+
+    pub(crate) fn has_id(&self, id: &str) -> bool {
+        self.id == id || self.aliases.contains(id)
+    }
+
+    /// Sorts the most harmful first. A write that fails after it has succeeded loses nothing.
+    pub(crate) fn harm_rank(&self) -> impl Ord + use<> {
+        let is_mild = matches!(self.rule, Rule::NotIdempotent | Rule::KeyLeftOver);
+        (
+            Reverse(self.severity),
+            self.is_giving_up(),
+            !self.silent,
+            is_mild,
+            self.id.clone(),
+        )
     }
 
     /// Whether the application passed on an error that it could not have avoided.
@@ -99,6 +135,8 @@ impl Finding {
 
     /// Lists another failure of the same cause, if it is at a new line or in a new test.
     pub(crate) fn add_also(&mut self, other: &Finding) {
+        self.aliases.extend(other.aliases.iter().cloned());
+        self.accepted |= other.accepted;
         let place = |it: &Finding| match (&it.location, &it.test) {
             (Some(location), _) => location.to_string(),
             (None, Some(test)) => test.clone(),
@@ -121,6 +159,14 @@ impl Finding {
             .map(|it| ("test", format!("{it}{}", fixture.unwrap_or_default())));
         let error = self.kind.map(|_| ("error", self.failure.clone()));
         let mut details = vec![("call", self.call())];
+        if self.path.len() > 1 {
+            let steps: Vec<_> = self
+                .path
+                .iter()
+                .map(|it| format!("{} ({it})", it.function))
+                .collect();
+            details.push(("path", steps.join(" > ")));
+        }
         details.extend(test.into_iter().chain(error));
         details.extend(self.also.iter().map(|it| ("also", it.clone())));
         details.push((

@@ -1,12 +1,26 @@
 //! Traces for tests, in a short notation.
 
+use meridian_chaos::Part;
 use meridian_harness::trace::{
-    Attempt, AttemptEnd, Frame, KeyFacts, Scope, TestOutcome, TestRecord, Trace, TracedRequest,
+    Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Scope, TestOutcome, TestRecord,
+    Trace, TracedRequest,
 };
-use meridian_kms::RegionName;
+use meridian_harness::write_effect::{ItemChange, WriteEffect};
+use meridian_kms::{KeyId, KeyRef, RegionName};
+use meridian_scenario::test_fault::Item;
+
+use crate::runner::Run;
+
+pub fn run(trace: Trace) -> Run {
+    Run {
+        trace,
+        ..Run::default()
+    }
+}
 
 /// Requests separated by `;`. Each has a test, `us` or `eu`, an operation, a stack such as
-/// `app:1<test:2`, and any of the flags `replicated`, `refused` (by fault 0) and `missing`.
+/// `app:1<test:2`, and any of the flags `replicated`, `imported`, `other-key`, `refused` (by
+/// fault 0) and `missing`.
 pub fn trace(text: &str) -> Trace {
     let mut trace = Trace::default();
     for (index, request) in text.split(';').enumerate() {
@@ -34,13 +48,26 @@ pub fn trace(text: &str) -> Trace {
             stack: stack.split('<').map(frame).collect(),
             region: region(place),
             operation: (*operation).into(),
-            key: None,
+            details: CallDetails::default(),
+            client: Client {
+                is_sdk: true,
+                can_time_out: true,
+                ..Client::default()
+            },
+            effect: effect(operation),
+            key: (*operation != "ListKeys").then(|| KeyRef {
+                account: Default::default(),
+                id: KeyId::from_random([u8::from(has("other-key")); 16], true),
+            }),
             key_facts: has("replicated").then(|| KeyFacts {
                 primary: region("us"),
                 others: vec![region("eu")],
                 usable_in: vec![region("eu")],
-                is_imported: false,
-                can_rotate: true,
+                is_imported: has("imported"),
+                can_rotate: !has("imported"),
+                is_steady: true,
+                has_aliases: false,
+                expires_unevenly: false,
             }),
             by_alias: true,
             target_region: None,
@@ -54,7 +81,30 @@ pub fn trace(text: &str) -> Trace {
     trace
 }
 
-fn region(place: &str) -> RegionName {
+fn effect(operation: &str) -> WriteEffect {
+    let (part, item) = match operation {
+        "CreateKey" => (Part::Whole, Item::Keys),
+        "CreateAlias" | "DeleteAlias" => (Part::Alias, Item::Aliases),
+        "CreateGrant" | "RevokeGrant" => (Part::Grants, Item::Grants),
+        "ImportKeyMaterial" => (Part::Materials, Item::KeyMaterials),
+        _ => return WriteEffect::default(),
+    };
+    let is_added = !matches!(operation, "DeleteAlias" | "RevokeGrant");
+    WriteEffect {
+        parts: [part].into(),
+        sent_to: (part == Part::Materials)
+            .then(|| region("eu"))
+            .into_iter()
+            .collect(),
+        items: vec![ItemChange {
+            item,
+            name: String::new(),
+            is_added,
+        }],
+    }
+}
+
+pub fn region(place: &str) -> RegionName {
     format!("{place}-test-1").parse().expect("a region")
 }
 

@@ -3,7 +3,7 @@
 use serde::{Serialize, Serializer};
 
 /// In the order in which they get their turn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     RegionsDown,
     EndingOutages,
@@ -18,10 +18,35 @@ pub enum Kind {
     SecondFaults,
     DisabledKeys,
     HungCalls,
+    ShortPages,
+    UnreadableKeys,
+    OperatorChanges,
+    Deadlines,
+    Quotas,
+    RareStaleness,
+}
+
+/// Why we believe that AWS has a kind of fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Documented,
+    /// By users of AWS.
+    Reported,
+    Inferred,
+}
+
+impl Source {
+    pub fn name(self) -> &'static str {
+        match self {
+            Source::Documented => "documented",
+            Source::Reported => "reported",
+            Source::Inferred => "inferred",
+        }
+    }
 }
 
 impl Kind {
-    pub const ALL: [Kind; 13] = [
+    pub const ALL: [Kind; 19] = [
         Kind::RegionsDown,
         Kind::EndingOutages,
         Kind::LastingRefusals,
@@ -35,6 +60,12 @@ impl Kind {
         Kind::SecondFaults,
         Kind::DisabledKeys,
         Kind::HungCalls,
+        Kind::ShortPages,
+        Kind::UnreadableKeys,
+        Kind::OperatorChanges,
+        Kind::Deadlines,
+        Kind::Quotas,
+        Kind::RareStaleness,
     ];
 
     pub fn name(self) -> &'static str {
@@ -52,6 +83,34 @@ impl Kind {
             Kind::SecondFaults => "second-faults",
             Kind::DisabledKeys => "disabled-keys",
             Kind::HungCalls => "hung-calls",
+            Kind::ShortPages => "short-pages",
+            Kind::UnreadableKeys => "unreadable-keys",
+            Kind::OperatorChanges => "operator-changes",
+            Kind::Deadlines => "deadlines",
+            Kind::Quotas => "quotas",
+            Kind::RareStaleness => "rare-staleness",
+        }
+    }
+
+    pub fn source(self) -> Source {
+        match self {
+            Kind::LastingRefusals
+            | Kind::LateReads
+            | Kind::SlowRegions
+            | Kind::RefusedCalls
+            | Kind::Rotations
+            | Kind::ExpiredMaterial
+            | Kind::DisabledKeys
+            | Kind::OperatorChanges
+            | Kind::Deadlines
+            | Kind::Quotas
+            | Kind::ShortPages => Source::Documented,
+            Kind::RegionsDown | Kind::HungCalls | Kind::UnreadableKeys | Kind::RareStaleness => {
+                Source::Reported
+            }
+            Kind::EndingOutages | Kind::LostAnswers | Kind::SlowCalls | Kind::SecondFaults => {
+                Source::Inferred
+            }
         }
     }
 
@@ -91,7 +150,7 @@ impl Kind {
     pub(crate) fn applies_to_fixtures(self) -> bool {
         matches!(
             self,
-            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers
+            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers | Kind::Deadlines
         )
     }
 
@@ -99,6 +158,7 @@ impl Kind {
     pub(crate) fn selected(only: &[Kind]) -> Vec<Kind> {
         let is_selected = |kind: &Kind| match only {
             [] => kind.is_default(),
+            _ if *kind == Kind::RareStaleness && only.contains(&Kind::LateReads) => true,
             _ => only
                 .iter()
                 .any(|it| it == kind || it.follows().contains(kind)),

@@ -2,7 +2,7 @@
 //!
 //! A calm run, without faults, shows which test makes each call and from which line (`suite.rs`).
 //! `rules.rs` says which faults apply to a call, and `plan.rs` keeps one candidate for each call
-//! site. `schedule.rs` puts faults for many tests into one run, `verdict.rs` judges each test, and
+//! path. `schedule.rs` puts faults for many tests into one run, `verdict.rs` judges each test, and
 //! `search.rs` confirms a failure with that test alone before it becomes a [`Finding`].
 //!
 //! Nothing here parses a command line or prints.
@@ -27,6 +27,6 @@ mod fixture;
 
 pub use baseline::Baseline;
 pub use finding::{Finding, Location, Severity};
-pub use kind::Kind;
+pub use kind::{Kind, Source};
 pub use report::{KindSummary, Report, Status};
 pub use search::{Event, Options, hunt};

@@ -1,30 +1,35 @@
-//! The candidates of a hunt: each kind of fault once for each call site.
+//! The candidates of a hunt: each kind of fault once for each call path of each test function.
+//!
+//! What is planned for a test does not depend on measured times, and other tests cannot remove it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_chaos::{Effect, UNAVAILABLE};
-use meridian_harness::trace::{AttemptEnd, Trace, TracedRequest};
+use meridian_harness::trace::{Client, Trace, TracedRequest};
 use meridian_kms::Operation;
+use meridian_scenario::test_fault::OperatorAction;
 use meridian_scenario::{TestEffect, TestFault};
 
 use crate::finding::Severity;
 use crate::kind::Kind;
+use crate::rules::network::outage;
 use crate::rules::{self, THROTTLED, Variant};
-use crate::suite::{Call, Site, Suite, TestId, by_test};
+use crate::suite::{Call, Site, Suite, TestId, by_test, hash, shape, shapes};
 
 /// The faults that are tried at a call which only another fault has caused.
-const SECOND_KINDS: [Kind; 4] = [
+const SECOND_KINDS: [Kind; 5] = [
+    Kind::ShortPages,
     Kind::LastingRefusals,
     Kind::LateReads,
     Kind::LostAnswers,
     Kind::RefusedCalls,
 ];
 
-/// A fault at a call site, which any one test that reaches the site can try.
+/// A fault at a call, which any one of the equivalent cases of its test function can try.
 pub struct Candidate {
     pub kind: Kind,
     pub site: Site,
-    /// One for each of those tests. Never empty.
+    /// One for each of those cases. The first one tries it.
     pub placements: Vec<Placement>,
     pub state: State,
     /// How often a test did not make the call.
@@ -33,12 +38,14 @@ pub struct Candidate {
     pub swallowed: usize,
     /// It needs a run of its own.
     pub runs_alone: bool,
-    /// How well its placements suit it. A better call replaces them.
-    rank: Rank,
+    /// A failure can only be a warning.
+    pub is_rare: bool,
+    /// Lower numbers are tried earlier: a new line, then a new path to it, then a new test.
+    pub priority: u8,
+    /// Equal for the same fault on the same path, where the application makes the same requests.
+    pub path: u64,
+    pub client: Client,
 }
-
-/// In a test's body, not in a shared fixture, with a region to fail over to, and successful.
-type Rank = [bool; 4];
 
 /// A candidate in one test.
 #[derive(Clone)]
@@ -57,7 +64,8 @@ pub enum State {
     Failed(Severity),
     /// With the reason.
     NotTried(&'static str),
-    /// It was planned from another fault's run, and its call did not come again.
+    /// It was planned from another fault's run, and its call did not come again. Or another test has
+    /// shown that its path passes the error on.
     Dropped,
 }
 
@@ -70,7 +78,9 @@ impl Placement {
 pub struct Plan {
     pub candidates: Vec<Candidate>,
     pub kinds: Vec<Kind>,
-    index: BTreeMap<(Kind, Site, String), usize>,
+    index: BTreeMap<u64, usize>,
+    /// The faults at lines, and those on paths, that some candidate has.
+    covered: BTreeSet<u64>,
 }
 
 impl Plan {
@@ -79,26 +89,37 @@ impl Plan {
             candidates: Vec::new(),
             kinds: kinds.clone(),
             index: BTreeMap::new(),
+            covered: BTreeSet::new(),
         };
         for requests in by_test(calm).values() {
             for call in suite.calls(requests) {
                 let applies =
                     |it: &&Kind| it.applies_to_fixtures() || !suite.is_in_fixture(call.request);
                 for &kind in kinds.iter().filter(applies) {
-                    for Variant { label, fault } in rules::variants(kind, &call, suite) {
-                        plan.add(kind, label, vec![fault], &call, suite);
+                    for variant in rules::variants(kind, &call, suite) {
+                        plan.add(kind, variant, None, &call, suite);
                     }
                 }
             }
         }
+        // Spreads the faults over the cases. Those that combine stay together.
+        for (key, &index) in &plan.index {
+            let Candidate {
+                kind, placements, ..
+            } = &mut plan.candidates[index];
+            let choice =
+                if kind.combines() { *kind as u64 } else { *key } % placements.len() as u64;
+            placements.rotate_left(usize::try_from(choice).unwrap_or_default());
+        }
         plan
     }
 
+    /// `first` is the fault that has caused the call, if one has.
     fn add(
         &mut self,
         kind: Kind,
-        label: String,
-        faults: Vec<TestFault>,
+        variant: Variant,
+        first: Option<&TestFault>,
         call: &Call<'_>,
         suite: &Suite,
     ) {
@@ -106,54 +127,70 @@ impl Plan {
             return;
         }
         let request = call.request;
-        let is_shared = request.scope.shared && suite.has_tests;
-        let rank = [
-            !suite.is_in_fixture(request),
-            !is_shared,
-            !suite.spare_regions(request).is_empty(),
-            *request.end() == AttemptEnd::Succeeded,
-        ];
-        let damages_shared_key = faults.iter().any(damages_key) && !creates_key(call);
-        let is_exclusive = is_shared || damages_shared_key || request.scope.test.is_none();
+        let is_in_fixture =
+            suite.is_in_fixture(request) && variant.fault.effect != TestEffect::Expire;
+        let fault = (
+            kind,
+            &variant.label,
+            is_in_fixture,
+            first.map(|it| std::mem::discriminant(&it.effect)),
+        );
+        let at_line = hash((fault, &call.site));
+        let on_path = hash((at_line, shape(request)));
+        let key = match kind {
+            _ if is_in_fixture => hash((on_path, &request.stack)),
+            // No assertion of a test decides whether a client times out.
+            Kind::SlowCalls | Kind::HungCalls => on_path,
+            _ => hash((
+                on_path,
+                &request.stack,
+                suite.signature(&request.scope.test),
+            )),
+        };
         let placement = Placement {
-            faults,
-            is_exclusive,
+            is_exclusive: request.scope.shared
+                || request.scope.test.is_none()
+                || outlasts_test(&variant.fault, call),
+            faults: first.cloned().into_iter().chain([variant.fault]).collect(),
         };
-        let next = self.candidates.len();
-        let index = *self
-            .index
-            .entry((kind, call.site.clone(), label))
-            .or_insert(next);
-        let Some(known) = self.candidates.get_mut(index) else {
-            return self.candidates.push(Candidate {
-                kind,
-                site: call.site.clone(),
-                placements: vec![placement],
-                state: State::Waiting,
-                misses: 0,
-                swallowed: 0,
-                runs_alone: false,
-                rank,
-            });
-        };
-        let is_new_test = known
-            .placements
-            .last()
-            .is_some_and(|it| it.test() != placement.test());
-        if known.state != State::Waiting {
+        let index = *self.index.entry(key).or_insert(self.candidates.len());
+        if let Some(known) = self.candidates.get_mut(index) {
+            let is_new_test = known
+                .placements
+                .last()
+                .is_some_and(|it| it.test() != placement.test());
+            if is_new_test && known.state == State::Waiting {
+                known.placements.push(placement);
+            }
             return;
         }
-        if rank > known.rank {
-            (known.rank, known.placements) = (rank, vec![placement]);
-        } else if rank == known.rank && is_new_test {
-            known.placements.push(placement);
-        }
+        let repeats =
+            u8::from(!self.covered.insert(at_line)) + u8::from(!self.covered.insert(on_path));
+        self.candidates.push(Candidate {
+            kind,
+            site: call.site.clone(),
+            placements: vec![placement],
+            state: State::Waiting,
+            misses: 0,
+            swallowed: 0,
+            runs_alone: false,
+            is_rare: variant.is_rare,
+            priority: repeats
+                + 3 * u8::from(variant.is_secondary || is_in_fixture)
+                + u8::from(variant.is_rare),
+            path: hash((
+                on_path,
+                shapes(call.same_call()),
+                suite.spare_regions(request),
+            )),
+            client: request.client.clone(),
+        });
     }
 
     /// Plans what the run of a first fault has made possible. `trigger` is its request in `trace`.
     pub fn add_follow_ups(
         &mut self,
-        first: &TestFault,
+        (kind, first): (Kind, &TestFault),
         trigger: usize,
         trace: &Trace,
         suite: &Suite,
@@ -172,32 +209,27 @@ impl Plan {
             .iter()
             .skip_while(|it| !std::ptr::eq(it.request, trigger));
         let Some(call) = calls.next() else { return };
-        let instead = |effect| vec![call.fault(effect)];
+        let has_gone_on = call.later().next().is_some();
         match &first.effect {
-            TestEffect::Outage { .. } if call.later().next().is_some() => {
-                let brief = instead(rules::outage(UNAVAILABLE, true));
-                self.add(
-                    Kind::EndingOutages,
-                    first.region.clone(),
-                    brief,
-                    call,
-                    suite,
-                );
+            TestEffect::Outage { .. } if has_gone_on => {
+                let brief = Variant::new(&first.region, outage(UNAVAILABLE, true, call));
+                self.add(Kind::EndingOutages, brief, None, call, suite);
             }
+            TestEffect::Disconnect if has_gone_on && trigger.client.can_time_out => {
+                let silence = Variant::new(
+                    &format!("{} silent", first.region),
+                    call.fault(TestEffect::Silence),
+                );
+                return self.add(kind, silence, None, call, suite);
+            }
+            TestEffect::Disconnect | TestEffect::Silence => return,
             TestEffect::Refuse { code, .. } if code == THROTTLED && is_retried(call) => {
-                let endless = instead(rules::outage(THROTTLED, false));
-                self.add(Kind::SecondFaults, "retries".into(), endless, call, suite);
+                let endless = Variant::new("retries", outage(THROTTLED, false, call));
+                self.add(Kind::SecondFaults, endless, None, call, suite);
             }
             TestEffect::Lose => {
-                for Variant { label, fault } in rules::late_reads(call, suite) {
-                    let both = vec![first.clone(), fault];
-                    self.add(
-                        Kind::SecondFaults,
-                        format!("lost {label}"),
-                        both,
-                        call,
-                        suite,
-                    );
+                for stale in rules::lag::late_reads(call) {
+                    self.add(Kind::SecondFaults, stale, Some(first), call, suite);
                 }
             }
             _ => {}
@@ -205,20 +237,24 @@ impl Plan {
         for new in calls.filter(|it| it.request.shares_faults_with(trigger) && !suite.has_seen(it))
         {
             for kind in SECOND_KINDS {
-                // One of the two lasting refusals is enough here.
-                if let Some(Variant { fault, .. }) =
-                    rules::variants(kind, new, suite).into_iter().next()
-                {
-                    let label = format!("{} {}", kind.name(), fault.region);
-                    self.add(
-                        Kind::SecondFaults,
-                        label,
-                        vec![first.clone(), fault],
-                        new,
-                        suite,
-                    );
+                // The first variant is enough here.
+                if let Some(mut variant) = rules::variants(kind, new, suite).into_iter().next() {
+                    variant.label = format!("{} {}", kind.name(), variant.fault.region);
+                    self.add(Kind::SecondFaults, variant, Some(first), new, suite);
                 }
             }
+        }
+    }
+
+    /// A path has passed an error on unchanged. It does so in other tests too.
+    pub fn drop_same_path(&mut self, index: usize) {
+        let path = self.candidates[index].path;
+        for it in self
+            .candidates
+            .iter_mut()
+            .filter(|it| it.path == path && it.state == State::Waiting)
+        {
+            it.state = State::Dropped;
         }
     }
 }
@@ -232,20 +268,18 @@ impl Candidate {
         }
         has_other_test
     }
-
-    /// Whether a failure can only be a warning.
-    pub fn is_in_fixture(&self) -> bool {
-        !self.rank[0]
-    }
 }
 
-/// Whether the fault leaves its key unusable after the test.
-fn damages_key(fault: &TestFault) -> bool {
-    match &fault.effect {
+/// Whether a fault can break the later tests of its run.
+fn outlasts_test(fault: &TestFault, call: &Call<'_>) -> bool {
+    let changes_key = match &fault.effect {
+        TestEffect::Operator(OperatorAction::AwaitExpiry) | TestEffect::Expire => return true,
+        TestEffect::Operator(_) => true,
         TestEffect::Fault(it) => matches!(it.0.effect, Some(Effect::ExpireMaterial(()))),
         TestEffect::OtherClient { operation, .. } => operation == Operation::DisableKey.name(),
         _ => false,
-    }
+    };
+    changes_key && !creates_key(call)
 }
 
 /// Whether the key of a call belongs to its test alone.
@@ -280,10 +314,10 @@ mod tests {
     }
 
     #[test]
-    fn a_site_is_tried_once_by_any_of_its_tests() {
+    fn a_path_is_tried_once_for_each_test_function() {
         let (plan, _) = plan(
             &[Kind::RefusedCalls],
-            "a us Encrypt app:1; a us Encrypt app:1; b us Encrypt app:1; b us Encrypt app:2",
+            "a[1] us Encrypt app:1; a[1] us Encrypt app:1; a[2] us Encrypt app:1; b us Encrypt app:1",
         );
         let tests = plan.candidates.iter().map(|it| it.placements.len());
         assert_eq!(tests.collect::<Vec<_>>(), [2, 1]);
@@ -317,7 +351,9 @@ mod tests {
         );
         let expected = [
             "DescribeKey at app:1: eu-test-1 goes down at DescribeKey",
+            "DescribeKey at app:1: eu-test-1 closes every connection, starting at DescribeKey",
             "Encrypt at app:2: us-test-1 goes down at Encrypt",
+            "Encrypt at app:2: us-test-1 closes every connection, starting at Encrypt",
         ];
         assert_eq!(planned(&both), expected);
         assert!(
@@ -348,7 +384,7 @@ mod tests {
         plan.candidates.clear();
         plan.index.clear();
         let run = trace("a us Encrypt app:1 refused; a eu Encrypt app:1");
-        plan.add_follow_ups(&outage, 0, &run, &suite);
+        plan.add_follow_ups((Kind::RegionsDown, &outage), 0, &run, &suite);
         let expected = [
             "us-test-1 goes down at Encrypt and then recovers",
             "us-test-1 goes down at Encrypt, and Encrypt in eu-test-1 is throttled for longer than the SDK retries",

@@ -17,9 +17,14 @@ use crate::plan::{Candidate, Plan, State};
 use crate::suite::Site;
 
 pub struct Report {
-    /// In the order in which they were found.
+    /// The most harmful first.
     pub findings: Vec<Finding>,
     pub notes: Vec<String>,
+    /// The tests that fail without any fault.
+    pub failing_tests: Vec<String>,
+    /// The command fails with them. A runner that retries tests may still pass.
+    pub calm_failed: bool,
+    pub(crate) has_lost_plugin: bool,
     /// With the calm run.
     pub runs: usize,
     pub took: Duration,
@@ -48,6 +53,7 @@ pub enum Status {
 #[derive(Serialize)]
 pub struct KindSummary {
     pub kind: Kind,
+    pub source: &'static str,
     pub planned: usize,
     pub tried: usize,
     pub errors: usize,
@@ -87,7 +93,7 @@ impl Report {
     }
 
     pub fn is_complete(&self) -> bool {
-        self.not_tried().next().is_none()
+        self.not_tried().next().is_none() && self.failing_tests.is_empty() && !self.has_lost_plugin
     }
 
     pub fn status(&self) -> Status {
@@ -138,6 +144,7 @@ impl Report {
             );
             KindSummary {
                 kind,
+                source: kind.source().name(),
                 planned: states.len(),
                 tried: with(State::Survived) + errors + warnings,
                 errors,
@@ -223,6 +230,15 @@ impl Report {
                 .map(|(kind, count)| format!("{count} {}", kind.name()))
                 .collect();
             text += &format!("; not tried: {} ({reason})", kinds.join(", "));
+        }
+        if !self.failing_tests.is_empty() {
+            text += &format!(
+                "; left out: {} (failing without any fault)",
+                count(self.failing_tests.len(), "test")
+            );
+        }
+        if self.has_lost_plugin {
+            text += "; the plugin did not load";
         }
         let reasons: BTreeSet<&str> = kinds.iter().filter_map(|it| it.skipped).collect();
         for reason in reasons {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
+use futures::future::LocalBoxFuture;
 use meridian_analysis::Application;
 use meridian_harness::app::{Exit, Output, run_shell};
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
@@ -22,13 +23,34 @@ const ERROR_LINES: usize = 60;
 /// How much of the end of a command's output is kept.
 const OUTPUT_BYTES_MAX: u64 = 4 << 20;
 
+/// One run of the command.
+pub struct RunRequest {
+    /// All tests if empty.
+    pub tests: Vec<String>,
+    pub faults: Vec<TestFault>,
+    pub time_limit: Duration,
+    pub stall_limit: Option<Duration>,
+}
+
+/// All that the search needs of processes and of the clock.
+pub trait RunExecutor {
+    /// # Errors
+    /// Something cannot be started, the run is interrupted, or Meridian broke a guarantee.
+    fn run(&self, request: RunRequest) -> LocalBoxFuture<'_, anyhow::Result<Run>>;
+
+    /// The time since the hunt began.
+    fn elapsed(&self) -> Duration;
+}
+
 pub struct Runner<'a> {
+    began: Instant,
     plan: Plan,
     control: &'a Control,
     before_each: Option<&'a OsStr>,
 }
 
 /// A finished run.
+#[derive(Default)]
 pub struct Run {
     pub trace: Trace,
     pub application: Application,
@@ -40,6 +62,18 @@ pub struct Run {
     pub no_calls_causes: Vec<String>,
     pub setup_warnings: Vec<String>,
     pub missing_keys: Option<String>,
+    /// The variable that should have loaded a plugin.
+    pub lost_plugin: Option<&'static str>,
+}
+
+impl RunExecutor for Runner<'_> {
+    fn run(&self, request: RunRequest) -> LocalBoxFuture<'_, anyhow::Result<Run>> {
+        Box::pin(self.run_command(request))
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.began.elapsed()
+    }
 }
 
 impl<'a> Runner<'a> {
@@ -51,23 +85,20 @@ impl<'a> Runner<'a> {
         let mut plan = plan.clone();
         plan.app.plugins = Some(Arc::new(Plugins::install(plan.command()).await?));
         Ok(Runner {
+            began: Instant::now(),
             plan,
             control,
             before_each,
         })
     }
 
-    /// Runs the selected tests, or all if there is none.
-    ///
-    /// # Errors
-    /// Something cannot be started, the run is interrupted, or Meridian broke a guarantee.
-    pub async fn run(
-        &self,
-        tests: Vec<String>,
-        faults: Vec<TestFault>,
-        time_limit: Duration,
-        stall_limit: Option<Duration>,
-    ) -> anyhow::Result<Run> {
+    async fn run_command(&self, request: RunRequest) -> anyhow::Result<Run> {
+        let RunRequest {
+            tests,
+            faults,
+            time_limit,
+            stall_limit,
+        } = request;
         let began = Instant::now();
         let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
         let output = Output::File(file.path().to_owned());
@@ -99,6 +130,7 @@ impl<'a> Runner<'a> {
         }
         Ok(Run {
             no_calls_causes: result.no_calls_causes().to_vec(),
+            lost_plugin: result.lost_plugin(),
             missing_keys: result.missing_keys_text(),
             setup_warnings: result.setup_warnings,
             exit: result.exit,
@@ -116,7 +148,23 @@ impl Run {
             .is_none_or(|it| self.trace.tests.contains_key(it))
     }
 
-    /// How a test failed. One that has not ended failed with the command.
+    pub fn failed_tests(&self) -> impl Iterator<Item = &String> {
+        let tests = self.trace.tests.iter();
+        tests
+            .filter(|it| matches!(it.1.outcome, Some(TestOutcome::Failed(_))))
+            .map(|it| it.0)
+    }
+
+    /// Whether the command failed although each of its tests ended well.
+    pub fn failed_outside_tests(&self) -> bool {
+        self.exit
+            .is_some_and(|it| it != Exit::TimedOut && it.failure().is_some())
+            && self.failed_tests().next().is_none()
+            && self.trace.tests.values().all(|it| it.outcome.is_some())
+    }
+
+    /// How a test failed. One that has not ended failed with the command, as do all if nothing else
+    /// explains its exit code.
     pub fn failure_of(&self, test: &TestId) -> Option<TestFailure> {
         let record = test.as_ref().map(|it| self.trace.tests.get(it));
         match record.map(|it| it.map(|it| &it.outcome)) {
@@ -124,6 +172,7 @@ impl Run {
                 message: without_colours(&failure.message),
                 ..failure.clone()
             }),
+            Some(Some(Some(_))) if self.failed_outside_tests() => self.command_failure(),
             Some(None | Some(Some(_))) => None,
             None | Some(Some(None)) => self.command_failure(),
         }
@@ -147,7 +196,18 @@ impl Run {
             !it.starts_with(char::is_whitespace) && words.iter().any(|word| it.contains(word))
         };
         let last = || details.lines().rfind(|it| !it.trim().is_empty());
-        let said = details.lines().rfind(names_error).or_else(last);
+        // Closing boilerplate often has the word "error" too, but not in the form `SomeError: why`.
+        let is_error = |it: &&str| {
+            names_error(it)
+                && ["Error:", "Exception:"]
+                    .iter()
+                    .any(|word| it.contains(word))
+        };
+        let said = details
+            .lines()
+            .rfind(is_error)
+            .or_else(|| details.lines().rfind(names_error))
+            .or_else(last);
         Some(TestFailure {
             message: match said.filter(|_| self.exit != Some(Exit::TimedOut)) {
                 Some(said) => format!("{} ({why})", said.trim()),

@@ -39,6 +39,7 @@ impl Trial {
 pub fn delay_of(fault: &TestFault) -> Duration {
     let span = match (&fault.effect, &fault.until) {
         (TestEffect::Delay(by), _) => Some(*by),
+        (TestEffect::Refuse { .. }, _) => None,
         (_, None) => fault.lasting,
         (_, Some(_)) => None,
     };
@@ -50,18 +51,17 @@ fn duration_of(test: &TestId, calm: &Trace) -> Duration {
     record.map(|it| it.duration).unwrap_or_default()
 }
 
-/// The waiting candidates. Every kind gets a turn before any gets a second one, and fixtures come
-/// last.
+/// The waiting candidates. Within a priority, every kind gets a turn before any gets a second one.
 fn in_turns(candidates: &[Candidate]) -> Vec<usize> {
-    let mut turns: BTreeMap<(bool, Kind), usize> = BTreeMap::new();
+    let mut turns: BTreeMap<(u8, Kind), usize> = BTreeMap::new();
     let mut waiting = Vec::new();
     for (index, candidate) in candidates.iter().enumerate() {
         let turn = turns
-            .entry((candidate.is_in_fixture(), candidate.kind))
+            .entry((candidate.priority, candidate.kind))
             .or_default();
         *turn += 1;
         if candidate.state == State::Waiting {
-            waiting.push((candidate.is_in_fixture(), *turn, candidate.kind, index));
+            waiting.push((candidate.priority, *turn, candidate.kind, index));
         }
     }
     waiting.sort();
@@ -71,14 +71,6 @@ fn in_turns(candidates: &[Candidate]) -> Vec<usize> {
 /// Takes waiting candidates for one run that lasts about `time` at most, and marks them as running.
 pub fn next_run(candidates: &mut [Candidate], calm: &Trace, time: Duration) -> Vec<Trial> {
     let waiting = in_turns(candidates);
-    // A test that is the only one to reach many sites decides the number of runs, so it is spared.
-    let mut demand: BTreeMap<TestId, usize> = BTreeMap::new();
-    for candidate in waiting.iter().map(|it| &candidates[*it]) {
-        for placement in &candidate.placements {
-            *demand.entry(placement.test().clone()).or_default() +=
-                1_000 / candidate.placements.len();
-        }
-    }
     let mut trials: BTreeMap<TestId, (Kind, Trial)> = BTreeMap::new();
     let (mut cost, mut is_closed) = (Duration::ZERO, false);
     for index in waiting {
@@ -88,22 +80,17 @@ pub fn next_run(candidates: &mut [Candidate], calm: &Trace, time: Duration) -> V
                 *kind == candidate.kind && kind.combines() && trial.0.len() < COMBINED_MAX
             })
         };
-        let fits = |it: &&Placement| match (trials.len(), is_closed || it.is_exclusive) {
+        let fits = |it: &Placement| match (trials.len(), is_closed || it.is_exclusive) {
             (0, _) => true,
             _ if candidate.runs_alone => false,
             (1, true) => it.test().is_none() && joins(it),
             (_, true) => false,
             (_, false) => joins(it) || !trials.contains_key(it.test()),
         };
-        let fitting = candidate.placements.iter().filter(fits);
-        let best = fitting.min_by_key(|it| {
-            // Times differ between runs, so only whole seconds may decide.
-            let seconds = duration_of(it.test(), calm).as_secs();
-            (!joins(it), it.is_exclusive, seconds, demand[it.test()])
-        });
-        let Some(placement) = best.cloned() else {
+        if !fits(&candidate.placements[0]) {
             continue;
-        };
+        }
+        let placement = candidate.placements[0].clone();
         if !joins(&placement) {
             cost += duration_of(placement.test(), calm);
         }
@@ -158,10 +145,11 @@ mod tests {
 
     #[test]
     fn the_faults_of_one_site_are_spread_over_its_tests() {
-        let tests: Vec<String> = (0..10)
-            .map(|it| format!("t{it} us Encrypt app:1 replicated"))
+        let tests: Vec<String> = (0..50)
+            .map(|it| format!("t[{it}] us Encrypt app:1 replicated"))
             .collect();
         let runs = runs(&[], &tests.join(";"));
-        assert_eq!(runs.iter().map(Vec::len).collect::<Vec<_>>(), [5]);
+        assert_eq!(runs.concat().len(), 6);
+        assert!(runs.len() <= 3, "{runs:?}");
     }
 }

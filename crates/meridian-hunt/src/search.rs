@@ -1,18 +1,25 @@
 //! The hunt itself: the calm run, then runs with faults until the plan or the budget is used up.
 
 mod control;
+mod record;
+#[cfg(test)]
+mod scripted;
 mod settle;
+#[cfg(test)]
+mod tests;
 mod verify;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::anyhow;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use meridian_harness::app::Exit;
+use meridian_harness::trace::balance::Balance;
 use meridian_harness::{Control, advice};
 use meridian_scenario::{TestEffect, TestFault};
 
@@ -21,7 +28,7 @@ use crate::finding::{Finding, FindingFiles};
 use crate::kind::Kind;
 use crate::plan::{Plan, State};
 use crate::report::Report;
-use crate::runner::{Run, Runner, last_lines};
+use crate::runner::{Run, RunExecutor, RunRequest, Runner, last_lines};
 use crate::schedule::{Trial, delay_of, next_run};
 use crate::suite::{Suite, TestId};
 use crate::verdict::{Evidence, Verdict};
@@ -36,6 +43,7 @@ const BACKOFF_TIME: Duration = Duration::from_secs(60);
 const HANG_TIME: Duration = Duration::from_secs(75);
 /// How long a run should take at most, so that findings appear early. A calm run may be longer.
 const RUN_TIME: Duration = Duration::from_secs(20);
+const FIRST_RUN_TIME: Duration = Duration::from_secs(2);
 
 const OUT_OF_TIME: &str = "the budget ran out";
 
@@ -71,14 +79,15 @@ pub enum Event<'a> {
     Finding(&'a Finding),
     /// Something about the tests themselves, such as that one is flaky.
     Note(&'a str),
+    /// About the command's setup.
+    Warning(&'a str),
 }
 
 struct Search<'a> {
     options: &'a Options<'a>,
-    runner: Runner<'a>,
+    executor: &'a dyn RunExecutor,
     calm: Run,
     suite: Suite,
-    began: Instant,
     progress: RefCell<Progress>,
 }
 
@@ -89,8 +98,8 @@ struct Progress {
     files: FindingFiles,
     notes: Vec<String>,
     runs: usize,
-    /// Whether any control run has passed.
-    has_control: bool,
+    /// What each test that has passed a control run changed in it.
+    controls: BTreeMap<TestId, Balance>,
     /// The tests that pass only after other tests.
     need_whole_suite: BTreeSet<TestId>,
     /// The tests that also fail without a fault.
@@ -102,17 +111,19 @@ struct Progress {
 /// # Errors
 /// The command cannot run, fails without any fault, or makes no call; or the hunt is interrupted.
 pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Report> {
-    let began = Instant::now();
     let runner = Runner::new(&options.plan, control, options.before_each.as_deref()).await?;
-    let calm = runner
-        .run(
-            Vec::new(),
-            Vec::new(),
-            CALM_TIME_LIMIT.max(options.budget),
-            None,
-        )
-        .await?;
-    check_calm(&calm, control)?;
+    search(options, &runner).await
+}
+
+async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Result<Report> {
+    let calm = executor.run(RunRequest {
+        tests: Vec::new(),
+        faults: Vec::new(),
+        time_limit: CALM_TIME_LIMIT.max(options.budget),
+        stall_limit: None,
+    });
+    let calm = calm.await?;
+    check_calm(&calm, options)?;
     (options.on_event)(Event::CalmRun {
         tests: calm.trace.tests.len(),
         requests: calm.trace.requests.len(),
@@ -127,18 +138,23 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
         },
         notes: Vec::new(),
         runs: 1,
-        has_control: false,
+        controls: BTreeMap::new(),
         need_whole_suite: BTreeSet::new(),
         unstable: BTreeSet::new(),
     });
     let search = Search {
         options,
-        runner,
+        executor,
         calm,
         suite,
-        began,
         progress,
     };
+    let failing_tests = search.leave_out_failing_tests();
+    if let Some(variable) = search.calm.lost_plugin {
+        search.note(format!(
+            "the plugin did not load, so tests and lines are unknown: the command must keep ${variable}, not replace it, and must not bundle the SDK"
+        ));
+    }
     search.report_calm_harm()?;
     search.run_plan().await?;
     let mut progress = search.progress.into_inner();
@@ -147,11 +163,15 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
             candidate.state = State::NotTried(OUT_OF_TIME);
         }
     }
+    progress.findings.sort_by_key(Finding::harm_rank);
     Ok(Report {
+        failing_tests,
+        calm_failed: search.calm.failure_of(&None).is_some(),
+        has_lost_plugin: search.calm.lost_plugin.is_some(),
         findings: progress.findings,
         notes: progress.notes,
         runs: progress.runs,
-        took: began.elapsed(),
+        took: executor.elapsed(),
         calm_took: search.calm.took,
         tests: search.calm.trace.tests.len(),
         is_restricted: !options.only.is_empty(),
@@ -159,9 +179,16 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
     })
 }
 
-fn check_calm(calm: &Run, control: &Control) -> anyhow::Result<()> {
+fn check_calm(calm: &Run, options: &Options<'_>) -> anyhow::Result<()> {
     for warning in &calm.setup_warnings {
-        (control.on_event)(meridian_harness::Event::Warning(warning));
+        (options.on_event)(Event::Warning(warning));
+    }
+    let mut callers = calm.trace.requests.iter().map(|it| &it.scope.test);
+    if calm.failed_tests().next().is_some()
+        && calm.exit != Some(Exit::TimedOut)
+        && callers.any(|it| calm.has_passed(it))
+    {
+        return Ok(());
     }
     let error = match calm.exit.and_then(|it| it.failure()) {
         Some(why) => format!(
@@ -194,7 +221,10 @@ impl Search<'_> {
         loop {
             self.show_progress();
             while running.len() < self.options.jobs && !self.time_left().is_zero() {
-                let time = RUN_TIME.max(self.calm.took).min(self.time_left());
+                let time = match self.progress.borrow().runs {
+                    1 => FIRST_RUN_TIME,
+                    _ => RUN_TIME.max(self.calm.took).min(self.time_left()),
+                };
                 let time = time / u32::try_from(self.options.jobs).unwrap_or(1);
                 let trials = next_run(
                     &mut self.progress.borrow_mut().plan.candidates,
@@ -214,7 +244,7 @@ impl Search<'_> {
     }
 
     fn time_left(&self) -> Duration {
-        self.options.budget.saturating_sub(self.began.elapsed())
+        self.options.budget.saturating_sub(self.executor.elapsed())
     }
 
     fn show_progress(&self) {
@@ -277,22 +307,26 @@ impl Search<'_> {
             .time_left()
             .saturating_add(calm.took * 2 + TIME_LIMIT_MARGIN);
         self.progress.borrow_mut().runs += 1;
-        let run = self.runner.run(
-            selection,
+        let run = self.executor.run(RunRequest {
+            tests: selection,
             faults,
-            time_limit.min(overtime),
-            Some(stall_limit),
-        );
+            time_limit: time_limit.min(overtime),
+            stall_limit: Some(stall_limit),
+        });
         run.await.map(Some)
     }
 
     fn evidence<'e>(
         &'e self,
+        trial: &Trial,
         run: &'e Run,
         faults: &'e [TestFault],
         offset: usize,
     ) -> Evidence<'e> {
+        let candidate = &self.progress.borrow().plan.candidates[trial.0[0].candidate];
         Evidence {
+            kind: candidate.kind,
+            is_rare: candidate.is_rare,
             suite: &self.suite,
             calm: &self.calm,
             run,
@@ -317,7 +351,7 @@ impl Search<'_> {
         let mut suspects = Vec::new();
         for trial in &trials {
             let faults = trial.faults();
-            let evidence = self.evidence(&run, &faults, offset);
+            let evidence = self.evidence(trial, &run, &faults, offset);
             offset += faults.len();
             match evidence.verdict() {
                 _ if self.is_unfinished(&run, trial.test()) => {
@@ -335,7 +369,8 @@ impl Search<'_> {
                 verdict => self.settle(trial, &evidence, &verdict, was_alone),
             }
         }
-        suspects.sort_by_key(|(_, problem)| std::cmp::Reverse(problem.severity));
+        suspects
+            .sort_by_key(|(_, problem)| std::cmp::Reverse((problem.severity, problem.is_direct)));
         for (trial, problem) in suspects {
             self.verify(trial, problem, &run, was_alone).await?;
             self.show_progress();

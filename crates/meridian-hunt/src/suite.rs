@@ -2,21 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
+use std::hash::{DefaultHasher, Hash, Hasher as _};
 
-use meridian_harness::trace::{Frame, Trace, TracedRequest};
+use meridian_harness::trace::{AttemptEnd, Frame, Trace, TracedRequest};
 use meridian_kms::{Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
 
 /// The ID of a test. Nothing stands for the command as a whole.
 pub type TestId = Option<String>;
 
-/// How many requests before and after a call the rules look at, and how many calls of one site in
+/// How many requests before and after a call the rules look at, and how many calls of one path in
 /// one test. These keep planning linear for a server under load.
 const CONTEXT_REQUESTS: usize = 500;
 const CALLS_PER_SITE: usize = 20;
+/// A site is among this many innermost frames. Released IDs depend on the number.
+const SITE_FRAMES: usize = 5;
 
 /// A line of code and the operation that it calls.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Site {
     pub frame: Option<Frame>,
     /// Stands in for an unknown line: the test, or else the preceding operation.
@@ -53,6 +56,41 @@ impl<'a> Call<'a> {
             .filter(move |it| it.shares_faults_with(request))
     }
 
+    pub fn rest_of_test(&self) -> impl Iterator<Item = &'a TracedRequest> + use<'a> {
+        self.later.iter().copied()
+    }
+
+    /// The later requests of the same phase, also those with which the test checks its application.
+    pub fn later_with_checks(&self) -> impl Iterator<Item = &'a TracedRequest> + use<'a> {
+        let phase = self.request.scope.phase;
+        self.rest_of_test()
+            .filter(move |it| it.scope.phase == phase)
+    }
+
+    /// The application's requests in this phase of the test, this one included.
+    pub fn same_phase(&self) -> impl Iterator<Item = &'a TracedRequest> + use<'a> {
+        let request = self.request;
+        let all = self
+            .earlier
+            .iter()
+            .copied()
+            .chain([request])
+            .chain(self.rest_of_test());
+        all.filter(move |it| it.shares_faults_with(request))
+    }
+
+    /// Those of them that belong to the same call of the test into its application. A test without
+    /// application code is one call.
+    pub fn same_call(&self) -> impl Iterator<Item = &'a TracedRequest> + use<'a> {
+        let request = self.request;
+        self.same_phase()
+            .filter(move |it| request.is_from_test_code() || it.may_share_call_with(request))
+    }
+
+    pub fn succeeded(&self) -> bool {
+        *self.request.end() == AttemptEnd::Succeeded
+    }
+
     /// A fault that begins at this call.
     pub fn fault(&self, effect: TestEffect) -> TestFault {
         let request = self.request;
@@ -67,6 +105,9 @@ impl<'a> Call<'a> {
             effect,
             until: None,
             lasting: None,
+            skip: None,
+            adds: None,
+            removes: None,
         }
     }
 }
@@ -77,11 +118,15 @@ pub struct Suite {
     pub has_tests: bool,
     /// Whether the application has a key or makes a call in a second region.
     pub is_multi_region: bool,
-    /// The regions in which it uses or describes a key.
-    pub regions_with_reads: BTreeSet<RegionName>,
+    /// Equal for the cases of one test function that make the same requests.
+    signatures: BTreeMap<TestId, u64>,
+    /// The call paths that get an error without any fault, so that their result can mean "no".
+    paths_with_errors: BTreeSet<u64>,
+    /// The tests that replicate a key or import into it, and then choose the region that they verify.
+    verifies_replicas: BTreeSet<TestId>,
     /// Lines that pass on any operation, such as that of a retry helper. Their callers are the sites.
     wrappers: BTreeSet<Frame>,
-    sites: BTreeSet<(Site, RegionName)>,
+    sites: BTreeSet<(TestId, Site, Vec<Frame>, RegionName)>,
     /// The regions to which a line, known or not, sends an operation in a test.
     regions_of_line: BTreeMap<(Option<Frame>, String, TestId), BTreeSet<RegionName>>,
     /// The errors that an operation of a test gets without any fault.
@@ -105,6 +150,44 @@ pub fn reads_a_key(request: &TracedRequest) -> bool {
         .is_some_and(|it| it.is_use() || describes(it))
 }
 
+pub fn is_write(request: &TracedRequest) -> bool {
+    request.kms_operation().is_some_and(Operation::is_write)
+}
+
+/// Whether it is a cryptographic operation.
+pub fn is_use(request: &TracedRequest) -> bool {
+    request.kms_operation().is_some_and(Operation::is_use)
+}
+
+/// The same in every run of one build.
+pub fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// What decides how the application treats a request: its path, its form and its result.
+pub fn shape(request: &TracedRequest) -> u64 {
+    let key = request
+        .key_facts
+        .as_ref()
+        .map(|it| (it.is_imported, it.others.is_empty()));
+    hash((
+        request.path(),
+        &request.operation,
+        request.by_alias,
+        request.details,
+        key,
+        request.end(),
+        &request.client,
+    ))
+}
+
+/// Independent of their order, and of how often the application polls.
+pub fn shapes<'a>(requests: impl Iterator<Item = &'a TracedRequest>) -> u64 {
+    hash(requests.map(shape).collect::<BTreeSet<_>>())
+}
+
 impl Suite {
     pub fn of(calm: &Trace) -> Suite {
         let mut suite = Suite {
@@ -114,9 +197,19 @@ impl Suite {
         };
         let mut regions = BTreeSet::new();
         for (test, requests) in by_test(calm) {
+            let function = test.as_ref().and_then(|it| it.split('[').next());
+            let body = requests
+                .iter()
+                .copied()
+                .filter(|it| !suite.is_in_fixture(it));
+            let signature = hash((function, shapes(body)));
+            suite.signatures.insert(test.clone(), signature);
             for (index, request) in requests.iter().enumerate() {
                 let site = suite.site(&requests[..index], request);
                 if let Some(code) = request.end().code() {
+                    suite
+                        .paths_with_errors
+                        .insert(hash((request.path(), &request.operation)));
                     let errors = suite
                         .expected_errors
                         .entry((test.clone(), request.operation.clone()));
@@ -128,14 +221,23 @@ impl Suite {
                     .entry(line)
                     .or_default()
                     .insert(request.region.clone());
-                suite.sites.insert((site, request.region.clone()));
+                suite.sites.insert((
+                    test.clone(),
+                    site,
+                    request.path().to_vec(),
+                    request.region.clone(),
+                ));
                 if request.kms_operation().is_some() {
                     regions.insert(&request.region);
                     regions.extend(&request.target_region);
                     regions.extend(request.key_facts.iter().flat_map(|it| &it.others));
                 }
-                if reads_a_key(request) && !request.is_from_test_code() {
-                    suite.regions_with_reads.insert(request.region.clone());
+                let spreads_key = matches!(
+                    request.kms_operation(),
+                    Some(Operation::ReplicateKey | Operation::ImportKeyMaterial)
+                );
+                if spreads_key && !suite.is_in_fixture(request) && !request.is_from_test_code() {
+                    suite.verifies_replicas.insert(test.clone());
                 }
             }
         }
@@ -143,12 +245,32 @@ impl Suite {
         suite
     }
 
+    pub fn signature(&self, test: &TestId) -> u64 {
+        self.signatures.get(test).copied().unwrap_or_default()
+    }
+
+    /// Whether any test gets an error on the path of a request in the calm run.
+    pub fn has_errors_on_path(&self, request: &TracedRequest) -> bool {
+        self.paths_with_errors
+            .contains(&hash((request.path(), &request.operation)))
+    }
+
+    /// Whether a request goes to a replica that its test has just set up, which is its purpose.
+    pub fn verifies_replica(&self, request: &TracedRequest) -> bool {
+        self.verifies_replicas.contains(&request.scope.test)
+            && request
+                .key_facts
+                .as_ref()
+                .is_some_and(|it| it.primary != request.region)
+    }
+
     /// The line that is responsible for a request.
     pub fn frame<'r>(&self, request: &'r TracedRequest) -> Option<&'r Frame> {
-        let mut frames = request.stack.iter();
+        let frames = request.stack.iter().take(SITE_FRAMES);
         frames
+            .clone()
             .find(|it| !self.wrappers.contains(it))
-            .or(request.stack.last())
+            .or(frames.last())
     }
 
     fn site(&self, earlier: &[&TracedRequest], request: &TracedRequest) -> Site {
@@ -172,10 +294,14 @@ impl Suite {
         request.scope.phase != Phase::Body || request.scope.shared && self.has_tests
     }
 
-    /// Whether the calm run has such a call.
+    /// Whether its test makes such a call in the calm run.
     pub fn has_seen(&self, call: &Call<'_>) -> bool {
-        self.sites
-            .contains(&(call.site.clone(), call.request.region.clone()))
+        self.sites.contains(&(
+            call.request.scope.test.clone(),
+            call.site.clone(),
+            call.request.path().to_vec(),
+            call.request.region.clone(),
+        ))
     }
 
     fn errors_expected_of(&self, request: &TracedRequest) -> Option<&BTreeSet<String>> {
@@ -197,8 +323,7 @@ impl Suite {
     /// The other regions that could serve a request. A line that one test sends to several regions
     /// means each of them, so none of those can stand in for another.
     pub fn spare_regions<'r>(&self, request: &'r TracedRequest) -> Vec<&'r RegionName> {
-        let is_use = request.kms_operation().is_some_and(Operation::is_use);
-        let facts = request.key_facts.iter().filter(|_| is_use);
+        let facts = request.key_facts.iter().filter(|_| is_use(request));
         let line = (
             self.frame(request).cloned(),
             request.operation.clone(),
@@ -240,7 +365,9 @@ impl Suite {
             }
             let earlier = &requests[index.saturating_sub(CONTEXT_REQUESTS)..index];
             let site = self.site(earlier, request);
-            let seen: &mut usize = per_site.entry((site.clone(), &request.region)).or_default();
+            let seen: &mut usize = per_site
+                .entry((site.clone(), &request.stack, &request.region))
+                .or_default();
             *seen += 1;
             if *seen <= CALLS_PER_SITE {
                 let later = &requests[index + 1..requests.len().min(index + CONTEXT_REQUESTS)];
@@ -262,7 +389,11 @@ fn wrappers(requests: &[TracedRequest]) -> BTreeSet<Frame> {
     let mut callers: BTreeMap<&Frame, BTreeMap<&Frame, BTreeSet<&str>>> = BTreeMap::new();
     let mut called_by_tests = BTreeSet::new();
     for request in requests {
-        for (frame, caller) in request.stack.iter().zip(request.stack.iter().skip(1)) {
+        for (frame, caller) in request
+            .stack
+            .iter()
+            .zip(request.stack.iter().take(SITE_FRAMES).skip(1))
+        {
             if frame.in_test != caller.in_test {
                 called_by_tests.insert(frame);
             }

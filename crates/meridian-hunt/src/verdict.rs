@@ -1,16 +1,20 @@
 //! Judges what one test did under the faults of a trial.
 
+mod damage;
 mod harm;
+mod id;
+mod rule;
 
-use meridian_chaos::Effect;
-use meridian_harness::trace::{AttemptEnd, Frame, TestFailure, TracedRequest};
-use meridian_kms::{Operation, RegionName};
+use meridian_harness::trace::{Category, Frame, TestOutcome, TracedRequest};
+use meridian_scenario::planned_fault::SDK_ATTEMPTS;
+use meridian_scenario::test_fault::Item;
 use meridian_scenario::{Phase, TestEffect, TestFault};
 
-use crate::cause::{Cause, Rule, place};
-use crate::fatal_request::{is_crash, last_unhandled, named_in_error, summary};
+use crate::cause::{Cause, Rule};
+use crate::fatal_request::{category, last_unhandled, named_in_error, summary};
 use crate::finding::Severity;
-use crate::rules::SDK_ATTEMPTS;
+use crate::kind::Kind;
+use crate::rules::lag::hides_while_active;
 use crate::runner::Run;
 use crate::suite::Suite;
 pub use harm::missing_material;
@@ -23,13 +27,30 @@ pub enum Verdict {
     Survived,
     /// The test runner's own timeout is shorter than the fault.
     TestTimedOut,
+    TestSkipped,
+    /// The SDK retried for longer than the fault lasted.
+    Outlasted,
+    /// The fault had ended before the application's next request.
+    Unnoticed,
     Problem(Box<Problem>),
+}
+
+/// How often a test added (`true`) or removed a type of item, without the fault and with it.
+#[derive(Clone, Copy)]
+pub struct Damage {
+    pub change: (Item, bool),
+    pub expected: usize,
+    pub actual: usize,
 }
 
 #[derive(Clone)]
 pub struct Problem {
     pub cause: Cause,
+    pub released_id: Option<String>,
     pub severity: Severity,
+    /// The application gave no sign of it.
+    pub is_silent: bool,
+    pub damage: Option<Damage>,
     /// The index of the fault that is responsible, among those of the trial.
     pub blamed: usize,
     pub fatal: TracedRequest,
@@ -48,6 +69,8 @@ pub struct Evidence<'a> {
     pub suite: &'a Suite,
     pub calm: &'a Run,
     pub run: &'a Run,
+    pub kind: Kind,
+    pub is_rare: bool,
     /// The faults of the trial, and the index of the first among those of the run.
     pub faults: &'a [TestFault],
     pub offset: usize,
@@ -72,10 +95,8 @@ impl<'a> Evidence<'a> {
             .filter(|it| it.scope.test == self.faults[0].test);
         let requests: Vec<&TracedRequest> = in_test.collect();
         let Some(failure) = failure else {
-            let harm = began
-                .filter_map(|(_, fault)| self.unnoticed_harm(fault, &requests))
-                .next();
-            return harm.map_or(Verdict::Survived, |it| Verdict::Problem(Box::new(it)));
+            let faults: Vec<_> = began.map(|it| it.1).collect();
+            return self.verdict_without_failure(&faults, &requests);
         };
         if failure.timed_out && self.faults.iter().any(takes_time) {
             return Verdict::TestTimedOut;
@@ -100,10 +121,25 @@ impl<'a> Evidence<'a> {
             .or(preceding.map(|it| it.1))
             .unwrap_or_default();
         let rule = self.rule(blamed, fatal, named.is_some(), &failure, &requests);
-        let in_fixture = failure.phase != Phase::Body || self.suite.is_in_fixture(requests[0]);
-        let mut problem = self.problem(rule, blamed, fatal, in_fixture, summary(&failure));
+        let Some(mut refined) =
+            self.refine((rule, blamed), fatal, named.is_some(), &failure, &requests)
+        else {
+            return Verdict::Survived;
+        };
+        let mut error = summary(&failure);
+        if matches!(refined, Rule::GivesUp | Rule::NoFailover)
+            && let Some(left) = self.unfinished_change(fatal)
+        {
+            (refined, error) = (Rule::Damage, format!("{left}: {error}"));
+        }
+        let in_fixture = failure.phase != Phase::Body
+            || (self.suite.is_in_fixture(requests[0]) && rule != Rule::Expiry);
+        let mut problem = self.problem(refined, blamed, fatal, in_fixture, error);
+        problem.released_id = self.released_id(rule, blamed, fatal, in_fixture);
+        problem.is_silent |= named.is_none() && category(&failure) == Some(Category::Assertion);
         let retries_forever = unhandled.is_some() && self.run.was_stopped_in(&self.faults[0].test);
-        problem.is_direct = (named.is_some() || retries_forever)
+        let has_reported = refined == Rule::GivesUp && failure.returned.is_some();
+        problem.is_direct = (named.is_some() || retries_forever || has_reported)
             && (!fatal.faults.is_empty() || !self.suite.expects_error_of(fatal));
         let noticing = self.run.trace.requests[..=position]
             .iter()
@@ -115,6 +151,45 @@ impl<'a> Evidence<'a> {
             });
         problem.noticed = noticing.count();
         Verdict::Problem(Box::new(problem))
+    }
+
+    /// `began` are the faults that did, and `requests` those of the test since the first one.
+    fn verdict_without_failure(&self, began: &[usize], requests: &[&TracedRequest]) -> Verdict {
+        let record = self.faults[0]
+            .test
+            .as_ref()
+            .and_then(|it| self.run.trace.tests.get(it));
+        if record.is_some_and(|it| it.outcome == Some(TestOutcome::Skipped)) {
+            return Verdict::TestSkipped;
+        }
+        let last = began[began.len() - 1];
+        let harm = began
+            .iter()
+            .find_map(|it| self.unnoticed_harm(*it, requests));
+        let damage = self.silent_damage(last);
+        // Of equal ones, the last counts.
+        if let Some(problem) = damage.into_iter().chain(harm).max_by_key(|it| it.severity) {
+            return Verdict::Problem(Box::new(problem));
+        }
+        let (fault, trigger) = (&self.faults[last], self.trigger_request(last));
+        let mut later = requests
+            .iter()
+            .filter(|it| !std::ptr::eq(**it, trigger) && it.shares_faults_with(trigger))
+            .peekable();
+        if outlasts_retries(fault)
+            && trigger.client.is_sdk
+            && !trigger.end().is_injected()
+            && trigger.attempts.len() > SDK_ATTEMPTS
+        {
+            Verdict::Outlasted
+        } else if hides_while_active(fault)
+            && later.peek().is_some()
+            && !later.any(|it| it.faults.contains(&(self.offset + last)))
+        {
+            Verdict::Unnoticed
+        } else {
+            Verdict::Survived
+        }
     }
 
     /// Whether the application neither repeated the request at which the first fault began, nor sent
@@ -141,76 +216,21 @@ impl<'a> Evidence<'a> {
         &self.run.trace.requests[self.trigger(fault).unwrap_or_default()]
     }
 
-    fn rule(
+    fn released_id(
         &self,
+        rule: Rule,
         blamed: usize,
         fatal: &TracedRequest,
-        is_named: bool,
-        failure: &TestFailure,
-        requests: &[&TracedRequest],
-    ) -> Rule {
-        let passes_error_on = is_named && !is_crash(failure);
-        let is_unretried =
-            passes_error_on && fatal.end().is_injected() && fatal.attempts.len() == 1;
-        let is_unusable = |code| {
-            passes_error_on && fatal.end().code() == Some(code) && self.fault_of(fatal).is_some()
-        };
-        let gave_up = match &self.faults[blamed].effect {
-            TestEffect::Refuse { attempts, .. } if *attempts < SDK_ATTEMPTS => {
-                return if is_unretried {
-                    Rule::NoRetries
-                } else {
-                    Rule::ErrorHandling
-                };
-            }
-            TestEffect::Refuse { .. } | TestEffect::Outage { .. } => {
-                // A test that expects another error may fail without naming the one that it got.
-                let is_last = requests.last().is_some_and(|it| std::ptr::eq(*it, fatal));
-                let checks_error = is_last
-                    && !is_crash(failure)
-                    && self.suite.expects_any_error_at(fatal)
-                    && failure.message.contains("Assert");
-                matches!(fatal.end(), AttemptEnd::Refused(_)) && (passes_error_on || checks_error)
-            }
-            TestEffect::Lose if is_unretried => return Rule::NoRetries,
-            TestEffect::Lose => return Rule::NotIdempotent,
-            TestEffect::Delay(_) | TestEffect::Hang => return Rule::Timeout,
-            // The stale read was handled by a failover, which is what failed.
-            TestEffect::Stale(_)
-                if fatal.region != requests[0].region && fatal.faults.is_empty() =>
-            {
-                false
-            }
-            TestEffect::Stale(_) => return Rule::StaleRead,
-            TestEffect::Fault(fault) => match &fault.0.effect {
-                Some(Effect::ExpireMaterial(())) => is_unusable("KMSInvalidStateException"),
-                Some(Effect::Stale(_)) => return Rule::StaleRead,
-                _ => return Rule::ReplicationLag,
-            },
-            TestEffect::OtherClient { operation, .. }
-                if operation == Operation::DisableKey.name() =>
-            {
-                is_unusable("DisabledException")
-            }
-            TestEffect::OtherClient { .. } => return Rule::Rotation,
-        };
-        let is_failing = |region: &RegionName| {
-            requests
-                .iter()
-                .any(|it| it.region == *region && *it.end() != AttemptEnd::Succeeded)
-        };
-        let is_check = fatal.is_from_test_code() && !requests[0].is_from_test_code();
-        let has_spare = !is_check
-            && self
-                .suite
-                .spare_regions(fatal)
-                .into_iter()
-                .any(|it| !is_failing(it));
-        match (gave_up, has_spare) {
-            (true, true) => Rule::NoFailover,
-            (true, false) => Rule::GivesUp,
-            (false, _) => Rule::ErrorHandling,
-        }
+        in_fixture: bool,
+    ) -> Option<String> {
+        let id = id::released_id(
+            rule,
+            self.trigger_request(blamed),
+            fatal,
+            in_fixture,
+            self.suite,
+        );
+        id.filter(|_| !self.is_rare)
     }
 
     fn problem(
@@ -223,34 +243,24 @@ impl<'a> Evidence<'a> {
     ) -> Problem {
         let trigger = self.trigger_request(blamed);
         let frame = self.suite.frame(fatal);
-        // Baselines have IDs of gRPC findings that do not depend on a place.
-        let place_of = |it| place(self.suite.frame(it)).filter(|_| !it.is_grpc);
-        let (file, function) = place_of(fatal).unwrap_or_default();
-        let own_code = Some(fatal.end())
-            .filter(|it| !it.is_injected())
-            .and_then(AttemptEnd::code);
-        let mut parts = match (rule, place_of(trigger)) {
-            // One missing wait after a write breaks every reader.
-            (Rule::StaleRead, Some((file, function))) => vec![file, function],
-            (Rule::ReplicationLag | Rule::Rotation, Some((file, function))) => {
-                vec![file, function, &trigger.operation]
-            }
-            (Rule::StaleRead | Rule::ReplicationLag | Rule::Rotation, None) => {
-                vec![trigger.operation.as_str()]
-            }
-            // These are settings of a client, which many lines share.
-            (Rule::NoRetries | Rule::Timeout, _) => vec![file],
-            _ => vec![
-                file,
-                function,
-                &fatal.operation,
-                own_code.unwrap_or_default(),
-            ],
+        let action = match self.faults[blamed].effect {
+            TestEffect::Operator(action) if rule != Rule::Rotation => Some(format!("{action:?}")),
+            _ => None,
         };
-        parts.extend(in_fixture.then_some("fixture"));
-        let is_warning = in_fixture || matches!(rule, Rule::GivesUp | Rule::KeyLeftOver);
+        let qualifiers = [
+            in_fixture.then_some("fixture"),
+            self.is_rare.then_some("rare"),
+            action.as_deref(),
+        ];
+        let qualifiers: Vec<_> = qualifiers.into_iter().flatten().collect();
+        let is_warning = in_fixture
+            || self.is_rare
+            || matches!(rule, Rule::GivesUp | Rule::KeyLeftOver | Rule::Undecided);
         Problem {
-            cause: Cause::new(rule, &parts),
+            cause: id::cause(rule, trigger, fatal, &qualifiers),
+            released_id: self.released_id(rule, blamed, fatal, in_fixture),
+            is_silent: matches!(rule, Rule::Damage | Rule::MissingMaterial),
+            damage: None,
             severity: if is_warning {
                 Severity::Warning
             } else {
@@ -266,43 +276,45 @@ impl<'a> Evidence<'a> {
     }
 }
 
+/// Whether a fault fails a request until its client gives up.
+pub fn outlasts_retries(fault: &TestFault) -> bool {
+    match fault.effect {
+        TestEffect::Refuse { attempts, .. } => attempts >= SDK_ATTEMPTS,
+        TestEffect::Outage { .. } | TestEffect::Disconnect | TestEffect::Silence => true,
+        _ => false,
+    }
+}
+
 /// Whether a correct application is slower under a fault.
 fn takes_time(fault: &TestFault) -> bool {
     !matches!(
         fault.effect,
-        TestEffect::Lose | TestEffect::OtherClient { .. }
+        TestEffect::Lose
+            | TestEffect::OtherClient { .. }
+            | TestEffect::Operator(_)
+            | TestEffect::ShortPages
+            | TestEffect::Expire
     )
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use meridian_harness::trace::{TestOutcome, Trace};
+    use meridian_harness::trace::TestFailure;
 
     use super::*;
-    use crate::fixture::trace;
-    use crate::rules::outage;
-
-    fn run(trace: Trace) -> Run {
-        Run {
-            trace,
-            application: meridian_analysis::Application::default(),
-            exit: None,
-            output: String::new(),
-            took: Duration::ZERO,
-            no_calls_causes: Vec::new(),
-            setup_warnings: Vec::new(),
-            missing_keys: None,
-        }
-    }
+    use crate::fixture::{run, trace};
+    use crate::rules::network::outage;
 
     /// The rule, the severity and the line for test `a`, which fails in an outage at its first call.
     fn judge(calm: &str, faulty: &str, error: &str) -> (Rule, Severity, u32) {
         let (calm, mut faulty) = (run(trace(calm)), trace(faulty));
         let suite = Suite::of(&calm.trace);
         let requests: Vec<_> = calm.trace.requests.iter().collect();
-        let faults = [suite.calls(&requests)[0].fault(outage("ServiceUnavailable", false))];
+        let faults = [outage(
+            "ServiceUnavailable",
+            false,
+            &suite.calls(&requests)[0],
+        )];
         faulty.triggers = vec![Some(0)];
         faulty.tests.get_mut("a").unwrap().outcome = Some(TestOutcome::Failed(TestFailure {
             message: error.lines().next().unwrap().into(),
@@ -313,6 +325,8 @@ mod tests {
             suite: &suite,
             calm: &calm,
             run: &run(faulty),
+            kind: Kind::RegionsDown,
+            is_rare: false,
             faults: &faults,
             offset: 0,
         };

@@ -49,7 +49,9 @@ pub use process::supervisor::RunningNodes;
 pub use recorder::merge::merge_parts;
 pub use recorder::reading::read_history;
 pub use requests::listener::RequestListener;
-pub use routing::interception::{AfterCall, ArrivingCall, BeforeCall, CallOutcome, Interception};
+pub use routing::interception::{
+    AfterCall, ArrivingCall, BeforeCall, CallDetails, CallOutcome, Interception,
+};
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,
 };

@@ -2,20 +2,43 @@
 //! one. Its target and effect are those of `meridian chaos`, so one evaluator applies both.
 
 use meridian_chaos::{At, Effect, Part, Service};
-use meridian_proto::v1::{Calls, Delay, Fault, Refuse, Stale};
+use meridian_kms::Operation;
+use meridian_proto::v1::{Calls, Delay, Fault, Link, Refuse, Stale};
 
 use crate::nth_call::NthCall;
 use crate::span::Span;
-use crate::test_fault::{TestEffect, TestFault, Until};
+use crate::test_fault::{OperatorAction, TestEffect, TestFault, Until};
 
 /// The lag of a stale read without an end. No read sees a state from before its fault.
 const UNLIMITED_LAG_MS: u64 = 3_600_000;
+
+/// No SDK makes more attempts by default. boto3's legacy mode makes this many.
+pub const SDK_ATTEMPTS: usize = 5;
+/// The attempts of one request after which an outage ends by default.
+pub const OUTAGE_ATTEMPTS: usize = 10;
+/// More attempts than a client is configured for, unless it never gives up.
+pub const ATTEMPTS_MAX: usize = 100;
+
+/// The operations that return a token or a session with an expiration date.
+pub const ISSUING_OPERATIONS: [&str; 4] = [
+    "GetParametersForImport",
+    "AssumeRole",
+    "AssumeRoleWithWebIdentity",
+    "GetSessionToken",
+];
+
+/// Requests per second, for an operation with a quota of its own.
+pub fn request_quota(operation: &str) -> Option<u32> {
+    Operation::from_name(operation)?.per_second()
+}
 
 #[derive(Clone, Debug)]
 pub struct PlannedFault {
     pub action: PlannedAction,
     pub trigger: NthCall,
     pub scope: FaultScope,
+    /// The requests in scope that it spares at first.
+    pub skip: usize,
     pub end: FaultEnd,
 }
 
@@ -27,6 +50,7 @@ pub enum PlannedAction {
         operation: String,
         region: String,
     },
+    Operator(OperatorAction),
 }
 
 /// Who can notice a fault.
@@ -39,6 +63,12 @@ pub enum FaultScope {
     TestReads(Part),
     /// The first attempts of the trigger.
     Attempts(usize),
+    /// The test's lists from the same code as the trigger, with their later pages.
+    SameList,
+    /// The test's attempts at the trigger's operation above this number per second.
+    AboveRate(u32),
+    /// The uses of what the trigger was issued, in later calls into the application.
+    LaterUses,
 }
 
 /// A fault ends with its test, or at the first of these.
@@ -48,6 +78,10 @@ pub struct FaultEnd {
     pub until: Option<Until>,
     /// When the test calls another region.
     pub on_failover: bool,
+    /// When the test checks its application with a request of its own.
+    pub on_check: bool,
+    /// For an outage: after this many attempts of one request.
+    pub attempts: usize,
 }
 
 impl From<&TestFault> for PlannedFault {
@@ -83,6 +117,20 @@ impl From<&TestFault> for PlannedFault {
                 status_code: None,
             })
         };
+        let outage = |effect| {
+            let other = Service::of_operation(&fault.operation).filter(|it| *it != Service::Kms);
+            let service = other.map(|it| it.name().to_owned());
+            (
+                inject(
+                    At::Calls(Calls {
+                        service,
+                        ..calls.clone()
+                    }),
+                    effect,
+                ),
+                FaultScope::TestRequests,
+            )
+        };
         let (action, scope) = match fault.effect.clone() {
             TestEffect::Refuse { code, attempts } => on_trigger(refuse(&code), attempts),
             TestEffect::Lose => on_trigger(Effect::Lose(()), 1),
@@ -97,15 +145,39 @@ impl From<&TestFault> for PlannedFault {
                     1,
                 )
             }
-            TestEffect::Outage { code, .. } => {
-                let other =
-                    Service::of_operation(&fault.operation).filter(|it| *it != Service::Kms);
-                let service = other.map(|it| it.name().to_owned());
+            TestEffect::Outage { code, .. } => outage(refuse(&code)),
+            TestEffect::Disconnect => outage(Effect::Disconnect(())),
+            TestEffect::Silence => outage(Effect::Hang(())),
+            TestEffect::ShortPages => (
+                on_trigger(Effect::ShortPages(()), 1).0,
+                FaultScope::SameList,
+            ),
+            TestEffect::Quota => (
+                on_trigger(refuse("ThrottlingException"), 1).0,
+                FaultScope::AboveRate(request_quota(&fault.operation).unwrap_or(u32::MAX)),
+            ),
+            TestEffect::Expire => {
+                let code = match Operation::from_name(&fault.operation) {
+                    Some(_) => "ExpiredImportTokenException",
+                    None => "ExpiredTokenException",
+                };
                 (
-                    inject(At::Calls(Calls { service, ..calls }), refuse(&code)),
-                    FaultScope::TestRequests,
+                    inject(At::Calls(calls), refuse(code)),
+                    FaultScope::LaterUses,
                 )
             }
+            TestEffect::Hold(to) => {
+                let link = Link {
+                    from: calls.region,
+                    to,
+                    both_directions: false,
+                };
+                (
+                    inject(At::Link(link), Effect::Pause(())),
+                    FaultScope::Cluster,
+                )
+            }
+            TestEffect::Operator(action) => (PlannedAction::Operator(action), FaultScope::Cluster),
             TestEffect::Stale(part) => {
                 let by_ms = fault
                     .lasting
@@ -133,7 +205,13 @@ impl From<&TestFault> for PlannedFault {
                 number: fault.call,
             },
             scope,
+            skip: fault.skip.unwrap_or_default(),
             end: FaultEnd {
+                on_check: matches!(fault.effect, TestEffect::Hold(_)),
+                attempts: match fault.effect {
+                    TestEffect::Outage { attempts, .. } => attempts.unwrap_or(OUTAGE_ATTEMPTS),
+                    _ => ATTEMPTS_MAX,
+                },
                 after: fault.lasting,
                 until: fault.until.clone(),
                 on_failover: matches!(fault.effect, TestEffect::Outage { brief: true, .. }),

@@ -1,6 +1,7 @@
 //! A fault that starts at one call of one test, and ends with that test at the latest.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use meridian_chaos::Part;
 use meridian_proto::{proto_json, v1};
@@ -9,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::fault_syntax::{ShortAction, ShortFault};
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
+use crate::scenario::VERSION_WITH_TESTS;
 use crate::span::Span;
 
 /// A fault that starts at one call of one test. `meridian hunt` writes these for its findings.
@@ -34,11 +37,52 @@ pub struct TestFault {
     pub call: usize,
     /// The effect of the fault.
     pub effect: TestEffect,
-    /// With `stale` or `fault`: ends the fault after a number of requests.
+    /// With `stale`, `hold` or `fault`: ends the fault after a number of requests.
     pub until: Option<Until>,
-    /// With `stale` or `fault`: ends the fault after this time.
+    /// With `stale`, `hold` or `fault`: ends the fault after this time. With `refuse` (version 4): the
+    /// same, but not during the first five attempts.
     #[serde(rename = "for")]
     pub lasting: Option<Span>,
+    /// With `stale`: this many reads see the change before the first one misses it. Needs version 4.
+    pub skip: Option<usize>,
+    /// Fails the run unless the test's body has added this many items on balance, such as
+    /// `{grants: 0}`. Needs version 4.
+    pub adds: Option<BTreeMap<Item, usize>>,
+    /// The same for the items that it has removed.
+    pub removes: Option<BTreeMap<Item, usize>>,
+}
+
+/// A type of item in the state of KMS.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum Item {
+    Grants,
+    PolicyStatements,
+    KeyMaterials,
+    Aliases,
+    Replicas,
+    DisabledKeys,
+    RotationSchedules,
+    Tags,
+    Descriptions,
+    Rotations,
+    Keys,
+}
+
+impl Item {
+    /// Such as `policy statements`.
+    pub fn words(self) -> String {
+        name_of(self).replace('_', " ")
+    }
+}
+
+fn name_of(variant: impl Serialize) -> String {
+    serde_json::json!(variant)
+        .as_str()
+        .unwrap_or_default()
+        .to_owned()
 }
 
 fn first() -> usize {
@@ -60,7 +104,7 @@ pub enum Phase {
     Teardown,
 }
 
-/// The effect of a test fault. Only `fault` and `other_client` can affect other tests.
+/// The effect of a test fault. Only `fault`, `hold`, `other_client` and `operator` can affect other tests.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum TestEffect {
@@ -78,6 +122,9 @@ pub enum TestEffect {
         /// Ends the outage when another region has served a request, or three requests have failed.
         #[serde(default)]
         brief: bool,
+        /// Ends the outage after this many attempts of one request, or after ten attempts and 10 s.
+        /// Default: 10. Needs version 4.
+        attempts: Option<usize>,
     },
     /// The first attempt takes effect, but the client gets DependencyTimeoutException.
     Lose,
@@ -97,6 +144,41 @@ pub enum TestEffect {
         /// The region that the other client calls.
         region: String,
     },
+    /// An outage in which the region closes each connection. This and the following effects need
+    /// version 4.
+    Disconnect,
+    /// An outage without any response. Where a plugin can, it triggers the client's timeout at once.
+    Silence,
+    /// Holds the replication messages from the region of the call to this region. It ends before the
+    /// test sends a request of its own.
+    Hold(String),
+    /// This list and later ones from the same code get an empty first page, and then short pages.
+    ShortPages,
+    /// The test's requests for this operation are throttled above AWS's request quota.
+    Quota,
+    /// The import token or session that this call gets is about to expire, and its expiration date
+    /// says so. It is rejected from the test's next call into the application on.
+    Expire,
+    /// An operator first changes the key of the call.
+    Operator(OperatorAction),
+}
+
+/// What an operator does to a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum OperatorAction {
+    /// Imports new key material into every region, and rotates to it.
+    RotateImported,
+    /// Imports new key material into the primary region only.
+    LeavePending,
+    /// Points the key's aliases to a new key, in every region.
+    MoveAliases,
+    /// Makes a replica the primary key.
+    MovePrimary,
+    /// Replicates the key to one more region.
+    AddReplica,
+    /// Advances the clock until the first of its key materials has expired.
+    AwaitExpiry,
 }
 
 /// The end of a test fault, counted in the requests that can observe it.
@@ -109,7 +191,8 @@ pub struct Until {
     pub region: String,
 }
 
-/// A part of a region's state: `WHOLE`, `ALIAS`, `TAG`, `POLICY`, `GRANTS` or `KEY_STATE`.
+/// A part of a region's state: `WHOLE`, `ALIAS`, `TAG`, `POLICY`, `GRANTS` or `KEY_STATE`. Version 4
+/// adds `SHARED_PROPERTIES` and `MATERIALS`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(with = "String")]
@@ -120,7 +203,16 @@ impl TryFrom<String> for StalePart {
 
     fn try_from(name: String) -> Result<StalePart, String> {
         use Part::{Alias, Grants, KeyState, Policy, Tag, Whole};
-        let parts = [Whole, Alias, Tag, Policy, Grants, KeyState];
+        let parts = [
+            Whole,
+            Alias,
+            Tag,
+            Policy,
+            Grants,
+            KeyState,
+            Part::SharedProperties,
+            Part::Materials,
+        ];
         let found = parts.into_iter().find(|it| it.as_str_name() == name);
         let names = parts.map(|it| it.as_str_name()).join(", ");
         let found = found.map(StalePart);
@@ -181,6 +273,26 @@ impl JsonSchema for ClusterFault {
 }
 
 impl TestFault {
+    /// The first version of scenarios that can have it.
+    pub fn version(&self) -> u32 {
+        let has_new_effect = match &self.effect {
+            TestEffect::Refuse { .. } => self.lasting.is_some(),
+            TestEffect::Outage { attempts, .. } => attempts.is_some(),
+            TestEffect::Stale(part) => matches!(part.0, Part::SharedProperties | Part::Materials),
+            TestEffect::Lose
+            | TestEffect::Delay(_)
+            | TestEffect::Hang
+            | TestEffect::Fault(_)
+            | TestEffect::OtherClient { .. } => false,
+            _ => true,
+        };
+        match has_new_effect || self.skip.is_some() || self.adds.is_some() || self.removes.is_some()
+        {
+            true => VERSION_WITH_SHARED_KEYS,
+            false => VERSION_WITH_TESTS,
+        }
+    }
+
     /// The call, such as `Encrypt #2 in us-east-1`.
     pub fn call_name(&self) -> String {
         match self.call {
@@ -194,9 +306,16 @@ impl TestFault {
         let effect = match &self.effect {
             TestEffect::Refuse { code, .. } => format!("refuse {code}"),
             TestEffect::Outage { code, .. } => format!("outage {code}"),
-            TestEffect::Lose => "lose".to_owned(),
+            TestEffect::Lose
+            | TestEffect::Hang
+            | TestEffect::Disconnect
+            | TestEffect::Silence
+            | TestEffect::ShortPages
+            | TestEffect::Quota
+            | TestEffect::Expire => name_of(&self.effect),
+            TestEffect::Hold(region) => format!("hold {region}"),
+            TestEffect::Operator(action) => name_of(action),
             TestEffect::Delay(span) => format!("delay {span}"),
-            TestEffect::Hang => "hang".to_owned(),
             TestEffect::Stale(part) => format!("stale {}", part.0.as_str_name()),
             TestEffect::Fault(fault) => meridian_chaos::words(&fault.0),
             TestEffect::OtherClient { operation, region } => format!("{operation} {region}"),

@@ -34,9 +34,14 @@ pub fn write(name: &str, about: &str, drawn: &Drawn, expect: &ExpectedVerdict) -
 pub fn write_test_faults(scenario: &Scenario) -> String {
     let (name, about) = (yaml(&scenario.name), yaml(&scenario.about));
     let topology = flow(&json!({"regions": scenario.topology.regions}));
-    let mut text = format!(
-        "version: {VERSION_WITH_TESTS}\nname: {name}\nabout: {about}\ntopology: {topology}\n"
-    );
+    // In version 3, a fault without a test turns off the newer plugins.
+    let versions = scenario.test_faults.iter().map(|it| match it.test {
+        Some(_) => it.version(),
+        None => crate::key_version::VERSION_WITH_SHARED_KEYS,
+    });
+    let version = versions.max().unwrap_or(VERSION_WITH_TESTS);
+    let mut text =
+        format!("version: {version}\nname: {name}\nabout: {about}\ntopology: {topology}\n");
     let limits: Vec<String> = scenario.limits.iter().map(ToString::to_string).collect();
     for (field, items) in [("tests", &scenario.tests), ("limits", &limits)] {
         if !items.is_empty() {
@@ -48,7 +53,9 @@ pub fn write_test_faults(scenario: &Scenario) -> String {
     }
     for fault in &scenario.test_faults {
         let fault = json!(fault);
-        let fields = "test phase fixture in region operation call effect until for".split(' ');
+        let fields =
+            "test phase fixture in region operation call effect skip until for adds removes"
+                .split(' ');
         let fields = fields.filter(|name| !fault[name].is_null());
         let lines: Vec<String> = fields
             .map(|name| format!("{name}: {}", flow(&fault[name])))

@@ -27,6 +27,9 @@ pub(crate) enum TestEvent {
         test: Option<String>,
         #[serde(default)]
         stack: Vec<Frame>,
+        client: Option<String>,
+        #[serde(default)]
+        can_time_out: bool,
     },
 }
 

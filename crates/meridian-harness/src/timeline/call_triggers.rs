@@ -151,6 +151,7 @@ mod tests {
                 operation: operation.name().to_owned(),
                 key: None,
                 by_alias: false,
+                details: Default::default(),
                 target_region: None,
                 request_id: String::new(),
                 invocation: Some(invocation.into()),

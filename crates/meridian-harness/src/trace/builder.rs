@@ -7,7 +7,7 @@ use std::time::Instant;
 use meridian_node::ArrivingCall;
 
 use crate::test_runner::{Outcome, TestEvent};
-use crate::trace::{Attempt, AttemptEnd, Frame, Scope, TestOutcome, Trace, TracedRequest};
+use crate::trace::{Attempt, AttemptEnd, Client, Frame, Scope, TestOutcome, Trace, TracedRequest};
 
 #[derive(Default)]
 pub(crate) struct TraceBuilder {
@@ -16,7 +16,7 @@ pub(crate) struct TraceBuilder {
     /// The tests that are running, each with the time of its start.
     running: HashMap<String, (Scope, Instant)>,
     /// The test and the stack of each request that a plugin has announced, by invocation ID.
-    announced: HashMap<String, (Option<String>, Vec<Frame>)>,
+    announced: HashMap<String, (Option<String>, Vec<Frame>, Client)>,
     by_invocation: HashMap<String, usize>,
     last_of_test: HashMap<Option<String>, usize>,
 }
@@ -50,6 +50,7 @@ impl TraceBuilder {
                 let record = self.trace.tests.entry(test).or_default();
                 // A shared hook ends once for set-up and once for teardown.
                 if !matches!(record.outcome, Some(TestOutcome::Failed(_))) {
+                    record.returned = failure.returned.or(record.returned);
                     record.outcome = Some(match outcome {
                         Outcome::Passed => TestOutcome::Passed,
                         Outcome::Skipped => TestOutcome::Skipped,
@@ -61,10 +62,18 @@ impl TraceBuilder {
                 invocation,
                 test,
                 mut stack,
+                client,
+                can_time_out,
             } => {
                 if !self.by_invocation.contains_key(&invocation) {
                     stack.iter_mut().for_each(|it| normalize(it, &self.root));
-                    self.announced.insert(invocation, (test, stack));
+                    let client = Client {
+                        name: client,
+                        is_sdk: false,
+                        has_plugin: true,
+                        can_time_out,
+                    };
+                    self.announced.insert(invocation, (test, stack, client));
                 }
             }
         }
@@ -88,6 +97,13 @@ impl TraceBuilder {
         scope.test.as_ref().is_none_or(is_running)
     }
 
+    pub fn is_running(&self, scope: &Scope) -> bool {
+        scope
+            .test
+            .as_ref()
+            .is_none_or(|it| self.running.contains_key(it))
+    }
+
     /// Adds an attempt. Returns the index of its request.
     pub fn add_attempt(&mut self, call: &ArrivingCall) -> usize {
         let known = call.invocation.as_ref();
@@ -105,15 +121,17 @@ impl TraceBuilder {
     fn request_of(&mut self, call: &ArrivingCall) -> usize {
         let announced = call.invocation.as_ref();
         let announced = announced.and_then(|id| self.announced.remove(id));
-        let (test, stack) = announced.unwrap_or_default();
+        let (test, stack, mut client) = announced.unwrap_or_default();
+        client.is_sdk = call.invocation.is_some() && !call.is_grpc();
         let scope = self.scope_of(test);
         // Without an AWS SDK, the application may have its own retry loop: the same call again after
         // an injected error.
-        if (call.invocation.is_none() || call.is_grpc())
+        if !client.is_sdk
             && let Some(&last) = self.last_of_test.get(&scope.test)
         {
             let it = &self.trace.requests[last];
-            let is_same = it.operation == call.operation && it.region == call.region;
+            let is_same =
+                it.operation == call.operation && it.region == call.region && it.key == call.key;
             if is_same && it.end().is_injected() {
                 return last;
             }
@@ -128,6 +146,9 @@ impl TraceBuilder {
             key: call.key,
             key_facts: None,
             by_alias: call.by_alias,
+            details: call.details,
+            client,
+            effect: Default::default(),
             is_grpc: call.is_grpc(),
             target_region: call.target_region.clone(),
             attempts: Vec::new(),
@@ -179,6 +200,7 @@ mod tests {
             operation: "Encrypt".into(),
             key: None,
             by_alias: false,
+            details: Default::default(),
             target_region: None,
             invocation: invocation.map(Into::into),
             request_id: String::new(),

@@ -31,6 +31,7 @@ impl Report {
             "findings": with(Severity::Error),
             "warnings": with(Severity::Warning),
             "notes": self.notes,
+            "failing_tests": self.failing_tests,
             "kinds": self.kinds(),
             "sites": sites.collect::<Vec<_>>(),
             "cases": self.cases(fail_on),

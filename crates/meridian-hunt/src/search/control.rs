@@ -2,6 +2,7 @@
 //! needs other tests, or depends on state outside KMS.
 
 use meridian_harness::advice;
+use meridian_harness::trace::balance::Balance;
 
 use super::Search;
 use crate::plan::State;
@@ -28,7 +29,11 @@ impl Search<'_> {
                 return Ok(false);
             };
             if run.has_passed(test) {
-                self.progress.borrow_mut().has_control = true;
+                let balance = Balance::of_test(&run.trace, test.as_deref());
+                self.progress
+                    .borrow_mut()
+                    .controls
+                    .insert(test.clone(), balance);
                 self.set_state(trial, State::Running);
                 return Ok(true);
             }
@@ -93,6 +98,25 @@ impl Search<'_> {
         let unstable = &mut self.progress.borrow_mut().unstable;
         unstable.extend(failing.into_iter().chain([test.clone()]));
         Ok(true)
+    }
+
+    /// Names the tests that fail in the calm run, and keeps faults away from them.
+    pub(super) fn leave_out_failing_tests(&self) -> Vec<String> {
+        let failing: Vec<String> = self.calm.failed_tests().cloned().collect();
+        for name in &failing {
+            let test = Some(name.clone());
+            let why = self.calm.failure_of(&test).unwrap_or_default().message;
+            self.note(format!(
+                "{name} fails without any fault, and is left out: {why}"
+            ));
+            self.progress.borrow_mut().unstable.insert(test);
+        }
+        if !failing.is_empty() {
+            // The command as a whole fails too.
+            self.progress.borrow_mut().unstable.insert(None);
+            self.avoid_unstable_tests();
+        }
+        failing
     }
 
     /// Moves waiting candidates to other tests.

@@ -1,11 +1,13 @@
 //! Updates the plan after a trial: what is done, what another test has to try, and what follows.
 
 use super::Search;
+use crate::cause::Rule;
 use crate::finding::Severity;
 use crate::kind::Kind;
 use crate::plan::State;
+use crate::rules::lag::extend;
 use crate::schedule::Trial;
-use crate::verdict::{Evidence, Problem, Verdict};
+use crate::verdict::{Evidence, Problem, Verdict, outlasts_retries};
 
 /// How many more tests get a lasting refusal whose error the application swallowed.
 const SWALLOWED_RETRIES: usize = 5;
@@ -15,6 +17,9 @@ const OTHER_TESTS_AFTER_MISS: usize = 2;
 
 const NOT_REACHED: &str = "the test did not make the call again";
 const TEST_TIMEOUT: &str = "the test's own timeout is shorter than the fault";
+const SKIPPED: &str = "the test was skipped under the fault";
+const OUTLASTED: &str = "the SDK retries for longer than the fault can last";
+const UNNOTICED: &str = "the fault did not reach the application";
 
 impl Search<'_> {
     /// Records a verdict that is not a problem.
@@ -25,6 +30,12 @@ impl Search<'_> {
         verdict: &Verdict,
         was_alone: bool,
     ) {
+        match verdict {
+            Verdict::TestSkipped => return self.set_state(trial, State::NotTried(SKIPPED)),
+            Verdict::Outlasted => return self.skip_lasting_faults(trial),
+            Verdict::Unnoticed => return self.extend_fault(trial),
+            _ => {}
+        }
         if let Verdict::TestTimedOut = verdict {
             let is_final = was_alone && trial.0.len() == 1;
             let mut progress = self.progress.borrow_mut();
@@ -54,6 +65,35 @@ impl Search<'_> {
         }
     }
 
+    /// The same client would outlast the others too, and each would take as long.
+    fn skip_lasting_faults(&self, trial: &Trial) {
+        self.set_state(trial, State::NotTried(OUTLASTED));
+        let candidates = &mut self.progress.borrow_mut().plan.candidates;
+        let client = candidates[trial.0[0].candidate].client.clone();
+        for it in candidates
+            .iter_mut()
+            .filter(|it| it.state == State::Waiting && it.client == client)
+        {
+            if it.placements[0].faults.iter().any(outlasts_retries) {
+                it.state = State::NotTried(OUTLASTED);
+            }
+        }
+    }
+
+    /// The application may have slept for a fixed time.
+    fn extend_fault(&self, trial: &Trial) {
+        let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
+        candidate.state = match candidate.placements[0]
+            .faults
+            .last_mut()
+            .is_some_and(extend)
+        {
+            true => State::Waiting,
+            false if candidate.is_rare || !candidate.kind.follows().is_empty() => State::Dropped,
+            false => State::NotTried(UNNOTICED),
+        };
+    }
+
     /// A test that passes although its application swallowed an error may just not check enough, so
     /// a few other tests get the fault too. Returns whether one will.
     fn retry_elsewhere(&self, trial: &Trial, evidence: &Evidence<'_>) -> bool {
@@ -78,13 +118,23 @@ impl Search<'_> {
     ) {
         let plan = &mut self.progress.borrow_mut().plan;
         let kind = plan.candidates[trial.0[0].candidate].kind;
+        let is_trigger = |it: &Problem| {
+            evidence.trigger(0).is_some_and(|index| {
+                evidence.run.trace.requests[index].attempts == it.fatal.attempts
+            })
+        };
+        if problem
+            .is_some_and(|it| it.cause.rule == Rule::GivesUp && it.is_direct && is_trigger(it))
+        {
+            plan.drop_same_path(trial.0[0].candidate);
+        }
         let is_error = problem.is_some_and(|it| it.severity == Severity::Error);
-        if is_error || !Kind::SecondFaults.follows().contains(&kind) {
+        if is_error || evidence.is_rare || !Kind::SecondFaults.follows().contains(&kind) {
             return;
         }
         for (index, fault) in evidence.faults.iter().enumerate() {
             if let Some(trigger) = evidence.trigger(index) {
-                plan.add_follow_ups(fault, trigger, &evidence.run.trace, &self.suite);
+                plan.add_follow_ups((kind, fault), trigger, &evidence.run.trace, &self.suite);
             }
         }
     }

@@ -2,19 +2,18 @@
 //! test alone.
 
 use meridian_chaos::Effect;
+use meridian_scenario::TestEffect;
 use meridian_scenario::test_fault::Until;
-use meridian_scenario::{Limit, LimitKind, TestEffect, TestFault};
 
+use super::Search;
 use super::control::UNCONFIRMED;
-use super::{Event, Search};
-use crate::cause::{Cause, Rule};
-use crate::describe::sentence;
-use crate::finding::{Finding, Location, Severity, request_words};
+use crate::cause::Rule;
+use crate::finding::Severity;
 use crate::plan::State;
-use crate::rules::STALE_READS;
+use crate::rules::lag::STALE_READS;
 use crate::runner::Run;
 use crate::schedule::Trial;
-use crate::verdict::{Problem, Verdict, missing_material};
+use crate::verdict::{Problem, Verdict};
 
 const HALVING_UNFINISHED: &str =
     "its test failed under several faults, and the budget ran out before the cause was isolated";
@@ -33,8 +32,10 @@ impl Search<'_> {
         let Some(run) = self.run(trial.test(), faults.clone()).await? else {
             return Ok(Repeat::OutOfTime);
         };
-        Ok(match self.evidence(&run, &faults, 0).verdict() {
-            Verdict::Problem(problem) => Repeat::Fails(Box::new((*problem, run))),
+        Ok(match self.evidence(trial, &run, &faults, 0).verdict() {
+            Verdict::Problem(problem) if !self.happens_in_control(trial, &problem) => {
+                Repeat::Fails(Box::new((*problem, run)))
+            }
             _ => Repeat::Passes(Box::new(run)),
         })
     }
@@ -66,8 +67,15 @@ impl Search<'_> {
         if trial.0.len() == 1 && self.is_known(&problem) {
             return self.record(&trial, &problem, run, false);
         }
-        let needs_control = !problem.is_direct || !self.progress.borrow().has_control;
-        if needs_control && !self.control(&trial).await? {
+        let needs_control = !problem.is_direct || self.progress.borrow().controls.is_empty();
+        if needs_control
+            && !self.happens_in_control(&trial, &problem)
+            && !self.control(&trial).await?
+        {
+            return Ok(());
+        }
+        if self.happens_in_control(&trial, &problem) {
+            self.set_state(&trial, State::Survived);
             return Ok(());
         }
         // The scenario for a key that is left over counts the keys of its test alone.
@@ -87,6 +95,13 @@ impl Search<'_> {
         self.confirm(&trial, &problem, was_alone).await
     }
 
+    /// What a test changes can depend on the tests before it, and not on the fault.
+    fn happens_in_control(&self, trial: &Trial, problem: &Problem) -> bool {
+        let controls = &self.progress.borrow().controls;
+        let both = controls.get(trial.test()).zip(problem.damage);
+        both.is_some_and(|(control, it)| control.count(it.change) == it.actual)
+    }
+
     /// Whether a finding already explains a problem, so that it needs no runs of its own.
     fn is_known(&self, problem: &Problem) -> bool {
         let line = problem.frame.as_ref().map(|it| (&it.file, it.line));
@@ -94,7 +109,15 @@ impl Search<'_> {
         findings.iter().any(|it| {
             let is_same_line =
                 line.is_some() && it.location.as_ref().map(|it| (&it.file, it.line)) == line;
-            it.id == problem.cause.id && (problem.is_direct || is_same_line)
+            // The same error at the same line needs no second proof for another caller.
+            let is_other_caller = is_same_line
+                && it.rule == problem.cause.rule
+                && it.severity == problem.severity
+                && it.rule != Rule::KeyLeftOver;
+            match it.id == problem.cause.id {
+                true => problem.is_direct || is_same_line,
+                false => problem.is_direct && is_other_caller,
+            }
         })
     }
 
@@ -136,7 +159,7 @@ impl Search<'_> {
                 }
                 Repeat::Passes(run) if is_last => {
                     let faults = form.faults();
-                    let evidence = self.evidence(&run, &faults, 0);
+                    let evidence = self.evidence(form, &run, &faults, 0);
                     match evidence.verdict() {
                         Verdict::Survived if was_alone => {
                             self.set_state(trial, State::NotTried(NOT_REPEATED))
@@ -163,7 +186,10 @@ impl Search<'_> {
         (problem, run): (Problem, Run),
         sometimes: bool,
     ) -> anyhow::Result<()> {
-        if !problem.is_direct && !self.is_known(&problem) {
+        if !problem.is_direct
+            && !self.is_known(&problem)
+            && (sometimes || problem.severity == Severity::Error)
+        {
             // Nothing in the error points to the fault, so the test has to fail and pass once more.
             let doubt = match self.repeat(trial).await? {
                 Repeat::Fails(_) if !sometimes => None,
@@ -180,124 +206,6 @@ impl Search<'_> {
         }
         self.record(trial, &problem, &run, sometimes)
     }
-
-    /// Adds a problem to the finding of its cause, or reports a new one.
-    fn record(
-        &self,
-        trial: &Trial,
-        problem: &Problem,
-        run: &Run,
-        sometimes: bool,
-    ) -> anyhow::Result<()> {
-        let faults = trial.faults();
-        let mut finding = self.finding(problem, &faults);
-        let mut progress = self.progress.borrow_mut();
-        for member in &trial.0 {
-            let candidate = &mut progress.plan.candidates[member.candidate];
-            // An outage that begins at one site can be survived there, and break a later one.
-            let hit_other_site = matches!(faults[problem.blamed].effect, TestEffect::Outage { .. })
-                && problem.is_direct
-                && problem.fatal.end().is_injected()
-                && (&problem.frame, &problem.fatal.operation)
-                    != (&candidate.site.frame, &candidate.site.operation);
-            candidate.state = match hit_other_site {
-                true => State::Survived,
-                false => State::Failed(problem.severity),
-            };
-            finding.kind = Some(candidate.kind);
-        }
-        finding.sometimes = sometimes;
-        if let Some(known) = progress.findings.iter_mut().find(|it| it.id == finding.id) {
-            known.add_also(&finding);
-            return Ok(());
-        }
-        drop(progress);
-        let tests = self.selection(&[trial.test()]);
-        // The test itself passes in these cases.
-        let limit = match problem.cause.rule {
-            Rule::KeyLeftOver => Some(LimitKind::KeysLeft(
-                run.application.keys_left.saturating_sub(1),
-            )),
-            Rule::MissingMaterial => Some(LimitKind::ReplicasCanDecrypt),
-            _ => None,
-        };
-        self.publish(finding, tests, faults, limit, &run.output)
-    }
-
-    /// Reports harm that the application does without any fault.
-    pub(super) fn report_calm_harm(&self) -> anyhow::Result<()> {
-        let Some((error, request)) = missing_material(&self.calm) else {
-            return Ok(());
-        };
-        let problem = Problem {
-            cause: Cause::new(Rule::MissingMaterial, &[]),
-            severity: Severity::Error,
-            blamed: 0,
-            fatal: request.clone(),
-            frame: self.suite.frame(request).cloned(),
-            error,
-            is_direct: true,
-            noticed: 0,
-        };
-        let finding = Finding {
-            name: "no fault at all".into(),
-            ..self.finding(&problem, &[])
-        };
-        let limit = Some(LimitKind::ReplicasCanDecrypt);
-        self.publish(finding, Vec::new(), Vec::new(), limit, &self.calm.output)
-    }
-
-    /// A finding without its files.
-    fn finding(&self, problem: &Problem, faults: &[TestFault]) -> Finding {
-        let (Cause { rule, id }, scope) = (problem.cause.clone(), &problem.fatal.scope);
-        Finding {
-            severity: problem.severity,
-            kind: None,
-            name: sentence(faults),
-            test: scope.test.clone(),
-            fixture: scope.fixture.clone(),
-            location: problem.frame.clone().map(|it| Location {
-                file: it.file,
-                line: it.line,
-                function: it.function,
-            }),
-            request: request_words(&problem.fatal),
-            failure: problem.error.chars().take(500).collect(),
-            advice: rule.advice(),
-            link: rule.link(),
-            also: Vec::new(),
-            sometimes: false,
-            accepted: self.options.baseline.accepts(&id),
-            output: Default::default(),
-            scenario: Default::default(),
-            again: String::new(),
-            id,
-            rule,
-        }
-    }
-
-    fn publish(
-        &self,
-        mut finding: Finding,
-        tests: Vec<String>,
-        faults: Vec<TestFault>,
-        limit: Option<LimitKind>,
-        output: &str,
-    ) -> anyhow::Result<()> {
-        let mut scenario = self.options.plan.scenario.clone();
-        (scenario.name, scenario.about) = (finding.id.clone(), finding.title());
-        (scenario.tests, scenario.test_faults) = (tests, faults);
-        scenario.limits.extend(limit.map(|what| Limit {
-            operation: None,
-            what,
-        }));
-        [finding.scenario, finding.output] =
-            self.progress.borrow_mut().files.write(&scenario, output)?;
-        finding.again = (self.options.again)(&finding.scenario);
-        (self.options.on_event)(Event::Finding(&finding));
-        self.progress.borrow_mut().findings.push(finding);
-        Ok(())
-    }
 }
 
 /// The trial with a fault that ends right after the fatal request, and not after some time, so that
@@ -309,7 +217,10 @@ fn shrink(trial: &Trial, problem: &Problem) -> Option<Trial> {
     // What these have delayed stays late after their end.
     let outlasts_its_end = matches!(&fault.effect, TestEffect::Fault(it)
         if matches!(it.0.effect, Some(Effect::Delay(_) | Effect::SlowReplicas(_))));
-    if outlasts_its_end || !(1..=STALE_READS).contains(&problem.noticed) {
+    if outlasts_its_end
+        || matches!(fault.effect, TestEffect::Refuse { .. })
+        || !(1..=STALE_READS).contains(&problem.noticed)
+    {
         return None;
     }
     fault.lasting.take()?;

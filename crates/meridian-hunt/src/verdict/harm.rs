@@ -28,7 +28,10 @@ impl Evidence<'_> {
             });
         }
         let expires = matches!(effect, TestEffect::Fault(it) if matches!(it.0.effect, Some(Effect::ExpireMaterial(()))));
-        if expires || missing_material(self.calm).is_some() {
+        if expires
+            || matches!(effect, TestEffect::Operator(_))
+            || missing_material(self.calm).is_some()
+        {
             return None;
         }
         let (error, request) = missing_material(self.run)?;

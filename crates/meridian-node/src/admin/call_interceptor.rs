@@ -8,11 +8,13 @@ use meridian_api::{CallError, machine_now_ms};
 use meridian_chaos::Fault;
 use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
+use meridian_proto::v1::chaos_server::Chaos as _;
 use tonic::Status;
 
 use crate::admin::chaos_service::ChaosService;
 use crate::routing::all_regions::AllRegions;
 use crate::routing::interception::BeforeCall;
+use crate::routing::new_region::NewRegion;
 use crate::serving::operator;
 
 /// How long a rotation may take that nothing holds up.
@@ -64,6 +66,33 @@ impl CallInterceptor {
     /// As [`ChaosService::remove`].
     pub async fn remove_fault(&self, id: &str) -> Result<(), Status> {
         self.chaos.remove(id).await.map(drop)
+    }
+
+    /// Advances the clock of every region. Sessions stay valid.
+    ///
+    /// # Errors
+    /// A region has no leader.
+    pub async fn advance_clock(&self, seconds: u64) -> Result<(), Status> {
+        let request = v1::AdvanceClockRequest {
+            seconds,
+            region: None,
+            keep_sessions: true,
+        };
+        self.chaos
+            .advance_clock(tonic::Request::new(request))
+            .await
+            .map(drop)
+    }
+
+    /// Starts a region of AWS, unless the cluster has it.
+    ///
+    /// # Errors
+    /// It does not start.
+    pub async fn start_region(&self, region: &RegionName) -> Result<(), CallError> {
+        match NewRegion::of(region.as_str(), self.regions.starter()) {
+            Some(new) => new.start().await.map(drop),
+            None => Ok(()),
+        }
     }
 
     /// Writes to the history that a fault begins which comes with single calls.

@@ -1,6 +1,7 @@
 //! Lets the harness see each call of a client before and after the region serves it.
 
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
@@ -23,6 +24,7 @@ pub struct ArrivingCall {
     pub key: Option<KeyRef>,
     /// Whether it names its key by an alias.
     pub by_alias: bool,
+    pub details: CallDetails,
     /// The region of a new replica or a new primary.
     pub target_region: Option<RegionName>,
     /// What the SDKs of AWS call the request and each of its retries.
@@ -30,6 +32,19 @@ pub struct ArrivingCall {
     /// The ID in the response.
     pub request_id: String,
 }
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct CallDetails {
+    /// It asks for a later page of a list.
+    pub has_marker: bool,
+    /// It lists only the grants with one ID or grantee.
+    pub is_filtered: bool,
+    /// It is signed with credentials from STS.
+    pub has_session: bool,
+}
+
+/// Within the margin at which clients renew a token or a session.
+const SHORT_LIFETIME: Duration = Duration::from_secs(5);
 
 impl ArrivingCall {
     /// Whether it comes from a gRPC client that has no invocation IDs of its own.
@@ -49,6 +64,8 @@ pub type AfterCall = Box<dyn FnOnce(CallOutcome) -> BoxFuture<'static, ()> + Sen
 #[derive(Default)]
 pub struct Interception {
     pub injection: Injection,
+    /// The response says that its token or session is about to expire.
+    pub expires_soon: bool,
     pub after: Option<AfterCall>,
 }
 
@@ -69,6 +86,13 @@ impl InterceptedRegion {
             operation: operation.to_owned(),
             key: None,
             by_alias: false,
+            details: CallDetails {
+                has_session: caller
+                    .issued
+                    .as_ref()
+                    .is_some_and(|it| it.issued_at.is_some()),
+                ..CallDetails::default()
+            },
             target_region: None,
             invocation: caller.invocation.clone(),
             request_id: caller.request_id.clone(),
@@ -88,19 +112,29 @@ impl Kms for InterceptedRegion {
         }
         let view = self.region.pick().map(|kms| kms.node().view.applied());
         let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
-        let arriving = ArrivingCall {
+        let mut arriving = ArrivingCall {
             key: view.and_then(|view| key_of(&caller, &request, &view)),
             by_alias: request.named_keys().any(|it| it.contains("alias/")),
             target_region: target.into_iter().flatten().find_map(|it| it.parse().ok()),
             ..self.arriving(&caller, request.operation().name())
         };
+        let has = |member| request.member(member).is_some();
+        arriving.details.has_marker = has("Marker");
+        arriving.details.is_filtered = has("GrantId") || has("GranteePrincipal");
         Box::pin(async move {
-            let Interception { injection, after } = (self.before)(arriving).await;
+            let Interception {
+                injection,
+                expires_soon,
+                after,
+            } = (self.before)(arriving).await;
             let account = caller.account;
-            let answer = self
+            let mut answer = self
                 .region
                 .call_with(caller, request, injection, outcome)
                 .await;
+            if let (true, Ok(Response::GetParametersForImport(it))) = (expires_soon, &mut answer) {
+                it.parameters_valid_to = Some((SystemTime::now() + SHORT_LIFETIME).into());
+            }
             if let Some(after) = after {
                 let outcome = match &answer {
                     Ok(Response::CreateKey(created)) => {
@@ -125,11 +159,21 @@ impl Kms for InterceptedRegion {
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(async move {
             let arriving = self.arriving(&caller, request.action());
-            let Interception { injection, after } = (self.before)(arriving).await;
-            let answer = self
+            let Interception {
+                injection,
+                expires_soon,
+                after,
+            } = (self.before)(arriving).await;
+            let mut answer = self
                 .region
                 .query_with(caller, request, injection, outcome)
                 .await;
+            if let (true, Ok(xml)) = (expires_soon, &mut answer)
+                && let Some((start, end)) = xml.find("<Expiration>").zip(xml.find("</Expiration>"))
+            {
+                let date = humantime::format_rfc3339_seconds(SystemTime::now() + SHORT_LIFETIME);
+                xml.replace_range(start..end, &format!("<Expiration>{date}"));
+            }
             if let Some(after) = after {
                 let outcome = answer.as_ref().map(|_| None);
                 after(outcome.map_err(|error| error.code.to_string())).await;

@@ -7,7 +7,7 @@ use meridian_proto::v1;
 use super::Check;
 use crate::action::regions_of;
 use crate::nth_call::check_trigger;
-use crate::planned_fault::{PlannedAction, PlannedFault};
+use crate::planned_fault::{ISSUING_OPERATIONS, PlannedAction, PlannedFault, request_quota};
 use crate::scenario::VERSION_WITH_TESTS;
 use crate::test_fault::{TestEffect, TestFault};
 
@@ -30,19 +30,31 @@ impl Check<'_> {
         if fault.call == 0 {
             self.wrong(&["call"], "`call` must be at least 1");
         }
-        let is_counted = matches!(fault.effect, TestEffect::Stale(_) | TestEffect::Fault(_));
-        if !is_counted && (fault.until.is_some() || fault.lasting.is_some()) {
+        let is_counted = matches!(
+            fault.effect,
+            TestEffect::Stale(_) | TestEffect::Fault(_) | TestEffect::Hold(_)
+        );
+        let is_timed = is_counted || matches!(fault.effect, TestEffect::Refuse { .. });
+        if (!is_counted && fault.until.is_some()) || (!is_timed && fault.lasting.is_some()) {
             self.wrong(
                 &["effect"],
-                "`until` and `for` require the effect `stale` or `fault`",
+                "`until` and `for` require the effect `stale` or `fault`, or `hold`",
             );
+        } else if fault.version() > self.scenario.version.max(VERSION_WITH_TESTS) {
+            self.wrong(
+                &["effect"],
+                format!("this fault needs version {}", fault.version()),
+            );
+        }
+        if fault.skip.is_some() && !matches!(fault.effect, TestEffect::Stale(_)) {
+            self.wrong(&["skip"], "`skip` requires the effect `stale`");
         }
         if let Some(until) = &fault.until {
             self.unless_ok(&["until", "region"], region(&until.region));
         }
         if matches!(
             fault.effect,
-            TestEffect::Stale(_) | TestEffect::OtherClient { .. }
+            TestEffect::Stale(_) | TestEffect::OtherClient { .. } | TestEffect::Operator(_)
         ) {
             self.unless_ok(&["operation"], operation(&fault.operation));
         } else if !matches!(fault.effect, TestEffect::Fault(_)) {
@@ -64,9 +76,28 @@ impl Check<'_> {
                 operation: name,
                 region: place,
             } => operation(name).and(region(place)),
-            TestEffect::Lose | TestEffect::Delay(_) | TestEffect::Hang | TestEffect::Stale(_) => {
-                Ok(())
+            TestEffect::Hold(_) | TestEffect::ShortPages => {
+                match PlannedFault::from(fault).action {
+                    PlannedAction::Inject(planned) => self.cluster_fault(&planned),
+                    _ => Ok(()),
+                }
             }
+            TestEffect::Quota if request_quota(&fault.operation).is_none() => Err(format!(
+                "{} has no request quota of its own",
+                fault.operation
+            )),
+            TestEffect::Expire if !ISSUING_OPERATIONS.contains(&fault.operation.as_str()) => Err(
+                format!("`expire` needs one of {}", ISSUING_OPERATIONS.join(", ")),
+            ),
+            TestEffect::Quota
+            | TestEffect::Expire
+            | TestEffect::Disconnect
+            | TestEffect::Silence
+            | TestEffect::Operator(_)
+            | TestEffect::Lose
+            | TestEffect::Delay(_)
+            | TestEffect::Hang
+            | TestEffect::Stale(_) => Ok(()),
         };
         self.unless_ok(&["effect"], effect);
     }

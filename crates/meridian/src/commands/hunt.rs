@@ -25,6 +25,7 @@ use crate::shell::{CommandLine, shell_line};
 use crate::{activity, report_files};
 
 const EXIT_FOUND: u8 = 1;
+const EXIT_FAILING_TESTS: u8 = 2;
 const EXIT_INCOMPLETE: u8 = 5;
 
 pub const ABOUT: &str = "Search for faults that make your tests fail
@@ -152,6 +153,8 @@ impl HuntArgs {
         self.write_files(&report, &baseline, fail_on)?;
         Ok(if report.fails_on(fail_on) && !self.update_baseline {
             EXIT_FOUND
+        } else if report.calm_failed {
+            EXIT_FAILING_TESTS
         } else if self.require_complete && !report.is_complete() {
             EXIT_INCOMPLETE
         } else {

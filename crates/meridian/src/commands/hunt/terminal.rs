@@ -30,15 +30,20 @@ pub fn show_event(console: Console, command: &str, event: Event<'_>) {
         // These are listed together at the end.
         Event::Finding(finding) if finding.accepted || finding.is_giving_up() => {}
         Event::Finding(finding) => show_finding(console, finding),
+        Event::Warning(text) => crate::progress::warn_once(text),
         Event::Note(text) => console.say(format!("{} {text}", bold("note:"))),
     }
 }
 
-fn show_finding(console: Console, finding: &Finding) {
-    let mark = match finding.severity {
+fn mark(finding: &Finding) -> String {
+    match finding.severity {
         Severity::Error => bad("✗"),
         Severity::Warning => bold("warning:"),
-    };
+    }
+}
+
+fn show_finding(console: Console, finding: &Finding) {
+    let mark = mark(finding);
     console.say("");
     console.say(format!(
         "{mark} {} {}",
@@ -68,24 +73,26 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
             .iter()
             .for_each(|it| console.say(format!("    {it}")));
     }
-    let mut giving_up = new().filter(|it| it.is_giving_up()).peekable();
-    if let Some(first) = giving_up.peek() {
-        console.say("");
-        console.say(format!(
-            "{} these calls fail when a fault outlasts the SDK's retries and no other region can serve them:",
-            bold("warning:")
-        ));
-        let link = first.link.clone();
-        giving_up.for_each(|it| {
+    let (giving_up, listed): (Vec<_>, Vec<_>) = new().partition(|it| it.is_giving_up());
+    if listed.len() > 1 {
+        console.say("\nBy harm:");
+        for it in listed {
+            let silent = if it.silent { " (silent)" } else { "" };
             console.say(format!(
-                "    {} {}",
-                it.call(),
-                dim(&format!("[{}]", it.id))
-            ))
-        });
-        console.say(dim(&format!(
-            "    That is often acceptable. See Meridian's {link}"
-        )));
+                "  {} {}{silent} {}",
+                mark(it),
+                it.id,
+                dim(&it.call())
+            ));
+        }
+    }
+    if let Some(first) = giving_up.first() {
+        console.say(format!(
+            "\n{} {} failed cleanly while no region could answer. --output json lists them; see Meridian's {}",
+            bold("warning:"),
+            counted(giving_up.len(), "call path"),
+            first.link
+        ));
     }
     if !fixed.is_empty() {
         console.say(format!(
@@ -94,7 +101,7 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
             fixed.join(", ")
         ));
     }
-    let mut table = Table::new(["FAULTS", "TRIED", "ERRORS", "WARNINGS"]);
+    let mut table = Table::new(["FAULTS", "TRIED", "ERRORS", "WARNINGS", "ON AWS"]);
     for it in report.kinds().iter().filter(|it| it.planned > 0) {
         let tried = format!("{} of {}", it.tried, it.planned);
         table.row([
@@ -102,6 +109,7 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
             tried,
             it.errors.to_string(),
             it.warnings.to_string(),
+            it.source.to_owned(),
         ]);
     }
     console.say("");

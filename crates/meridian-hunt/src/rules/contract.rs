@@ -1,0 +1,73 @@
+//! What the API allows in any account that is not small, idle and all one's own.
+
+use meridian_harness::trace::TracedRequest;
+use meridian_kms::Operation;
+use meridian_scenario::TestEffect;
+use meridian_scenario::planned_fault::request_quota;
+
+use super::{DENIED, NOT_FOUND, Variant, one_if, refuse};
+use crate::suite::{Call, is_use, is_write};
+
+pub(super) fn short_pages(call: &Call<'_>) -> Vec<Variant> {
+    let request = call.request;
+    let is_list = request.kms_operation().is_some_and(Operation::is_paginated);
+    // AWS's resource quotas keep these within its default page.
+    let fits_one_page = match request.kms_operation() {
+        Some(
+            Operation::ListResourceTags
+            | Operation::ListKeyPolicies
+            | Operation::DescribeCustomKeyStores,
+        ) => true,
+        Some(Operation::ListAliases) => request.key.is_some(),
+        _ => request.details.is_filtered,
+    };
+    let variant = || Variant::new("", call.fault(TestEffect::ShortPages)).rare_if(fits_one_page);
+    Vec::from_iter((is_list && call.succeeded() && !request.details.has_marker).then(variant))
+}
+
+/// One of the keys that the application goes through after a list is denied, or gone.
+pub(super) fn unreadable_keys(call: &Call<'_>) -> Vec<Variant> {
+    let request = call.request;
+    let before = || {
+        call.same_call()
+            .take_while(|it| !std::ptr::eq(*it, request))
+    };
+    let follows = |list| before().any(|it| it.kms_operation() == Some(list) && it.key.is_none());
+    let is_listed = follows(Operation::ListKeys) || follows(Operation::ListAliases);
+    let inspects = call.succeeded() && !is_write(request) && !is_use(request);
+    if !is_listed || !inspects || !call.later().any(|it| is_next_key(request, it)) {
+        return Vec::new();
+    }
+    let variant = |code| Variant::new(code, call.fault(refuse(code, 1)));
+    // Aliases are usually filtered down to the application's own, and keys seldom vanish.
+    vec![
+        variant(DENIED).rare_if(!follows(Operation::ListKeys)),
+        variant(NOT_FOUND).rare_if(true).secondary(),
+    ]
+}
+
+/// Whether the same code goes on to another key.
+pub fn is_next_key(request: &TracedRequest, later: &TracedRequest) -> bool {
+    (&later.operation, &later.region, &later.stack)
+        == (&request.operation, &request.region, &request.stack)
+        && later.key != request.key
+}
+
+/// For code that sends more requests in one call than AWS allows in a second. How often it polls
+/// depends on timing, so repeated reads count once.
+pub(super) fn quotas(call: &Call<'_>) -> Vec<Variant> {
+    let request = call.request;
+    let Some(quota) = request_quota(&request.operation) else {
+        return Vec::new();
+    };
+    let same = call
+        .same_call()
+        .filter(|it| it.operation == request.operation && it.region == request.region);
+    let mut same: Vec<_> = same.collect();
+    same.dedup_by(|one, other| !is_write(one) && one.key == other.key);
+    one_if(
+        same.len() > quota as usize && std::ptr::eq(same[0], request),
+        call,
+        TestEffect::Quota,
+    )
+}

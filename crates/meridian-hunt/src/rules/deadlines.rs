@@ -1,0 +1,46 @@
+//! Steps past the expiry of import tokens, sessions and key material.
+
+use meridian_chaos::Effect;
+use meridian_scenario::TestEffect;
+use meridian_scenario::planned_fault::ISSUING_OPERATIONS;
+use meridian_scenario::test_fault::OperatorAction;
+
+use super::{Variant, cluster_fault, keys, one_if};
+use crate::suite::{Call, Suite, is_use};
+
+pub(super) fn deadlines(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
+    let request = call.request;
+    if ISSUING_OPERATIONS.contains(&request.operation.as_str()) {
+        let until_renewed = call.rest_of_test().take_while(|it| !it.is_like(request));
+        let mut uses =
+            until_renewed.filter(|it| it.uses_result_of(request) && !it.is_from_test_code());
+        let is_kept = uses.any(|it| !it.may_share_call_with(request));
+        return one_if(
+            call.succeeded() && is_kept && !request.is_from_test_code(),
+            call,
+            TestEffect::Expire,
+        );
+    }
+    // An expiry in all regions at once is what the application has asked for.
+    let is_uneven = request
+        .key_facts
+        .as_ref()
+        .is_some_and(|it| it.expires_unevenly);
+    let applies = call.succeeded() && is_uneven && is_use(request) && !suite.is_in_fixture(request);
+    one_if(
+        applies,
+        call,
+        TestEffect::Operator(OperatorAction::AwaitExpiry),
+    )
+}
+
+pub(super) fn expired_material(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
+    let request = call.request;
+    let is_imported = request.key_facts.as_ref().is_some_and(|it| it.is_imported);
+    let applies = is_imported && call.succeeded() && !suite.spare_regions(request).is_empty();
+    one_if(
+        applies,
+        call,
+        cluster_fault(keys(&request.region), Effect::ExpireMaterial(())),
+    )
+}

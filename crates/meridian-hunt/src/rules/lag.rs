@@ -1,0 +1,255 @@
+//! Hides what a write has changed, and holds the replication messages that it has caused, where a
+//! later request depends on them.
+
+use meridian_chaos::{At, Effect, Part};
+use meridian_harness::trace::TracedRequest;
+use meridian_kms::{Operation, ROTATION_TAKES_MS, RegionName};
+use meridian_proto::v1::stretch::Phase;
+use meridian_proto::v1::{Delay, Link, Stale, Stretch};
+use meridian_scenario::test_fault::{StalePart, Until};
+use meridian_scenario::{Span, TestEffect, TestFault};
+
+use super::{NOT_FOUND, Variant, cluster_fault, keys, refuse};
+use crate::suite::{Call, is_write};
+
+/// How long a change is invisible at most. It is shorter than the test timeouts of jest and vitest.
+const LAG_MS: i64 = 3_000;
+/// How many reads miss a change, unless that time passes first.
+pub const STALE_READS: usize = 3;
+/// The lag for an application that has slept through the usual one.
+const LONG_LAG: Span = Span::of_ms(20_000);
+/// How many reads of a new key or alias can still miss it after a fresh one.
+const LATE_READS_MAX: usize = 12;
+/// How much later than the primary a replica switches to new material.
+const SWITCH_LAG_MS: i64 = 1_500;
+
+/// The operations of IAM that make a principal or give it permissions.
+const PRINCIPAL_CHANGES: [&str; 8] = [
+    "CreateRole",
+    "CreateUser",
+    "CreateAccessKey",
+    "PutRolePolicy",
+    "PutUserPolicy",
+    "AttachRolePolicy",
+    "AttachUserPolicy",
+    "UpdateAssumeRolePolicy",
+];
+
+fn lasting(ms: i64, call: &Call<'_>, effect: TestEffect) -> TestFault {
+    TestFault {
+        lasting: Some(Span::of_ms(ms)),
+        ..call.fault(effect)
+    }
+}
+
+fn stale(part: Part, requests: usize, call: &Call<'_>) -> TestFault {
+    let region = call.request.region.to_string();
+    TestFault {
+        until: Some(Until { requests, region }),
+        ..call.fault(TestEffect::Stale(StalePart(part)))
+    }
+}
+
+/// Whether a fault hides something for exactly as long as it lasts.
+pub fn hides_while_active(fault: &TestFault) -> bool {
+    match &fault.effect {
+        TestEffect::Stale(_) | TestEffect::Hold(_) => true,
+        TestEffect::Fault(it) => matches!(
+            it.0.effect,
+            Some(Effect::Stretch(_) | Effect::HoldMaterial(()))
+        ),
+        _ => false,
+    }
+}
+
+/// Makes such a fault outlast a fixed sleep. Returns false if it is as long as it gets.
+pub fn extend(fault: &mut TestFault) -> bool {
+    fault.lasting.is_some() && fault.lasting.replace(LONG_LAG) != Some(LONG_LAG)
+}
+
+pub fn late_reads(call: &Call<'_>) -> Vec<Variant> {
+    let write = call.request;
+    if write.kms_operation().is_none() {
+        return late_principals(call);
+    }
+    // Parts that one write changes appear together.
+    let part = match Vec::from_iter(&write.effect.parts)[..] {
+        [] => return Vec::new(),
+        [only] => *only,
+        _ => Part::Whole,
+    };
+    let fault = TestFault {
+        lasting: Some(Span::of_ms(LAG_MS)),
+        ..stale(part, STALE_READS, call)
+    };
+    // AWS advises polling until such a change is no longer under way, which a stale read also shows.
+    let is_gradual = matches!(
+        write.kms_operation(),
+        Some(
+            Operation::RotateKeyOnDemand | Operation::UpdatePrimaryRegion | Operation::ReplicateKey
+        )
+    );
+    let is_read = call.later().any(|it| it.reads_change(part, write));
+    Vec::from_iter(is_read.then(|| Variant::new("", fault).rare_if(is_gradual)))
+}
+
+/// One for each region that is called after a principal has changed.
+fn late_principals(call: &Call<'_>) -> Vec<Variant> {
+    if !call.succeeded() || !PRINCIPAL_CHANGES.contains(&call.request.operation.as_str()) {
+        return Vec::new();
+    }
+    let stale = |it: &TracedRequest| {
+        let effect = Effect::Stale(Stale {
+            by_ms: LAG_MS.unsigned_abs(),
+            part: Part::Principals.into(),
+        });
+        let fault = cluster_fault(At::Region(it.region.to_string()), effect);
+        Variant::new(it.region.as_str(), lasting(LAG_MS, call, fault))
+    };
+    call.later().map(stale).collect()
+}
+
+/// A write misses a new key, or a read misses a new key or alias that an earlier one has seen.
+pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
+    let (request, mut variants) = (call.request, Vec::new());
+    if !call.succeeded() {
+        return variants;
+    }
+    let created_it = |it: &TracedRequest| {
+        it.kms_operation() == Some(Operation::CreateKey)
+            && (it.key, &it.region) == (request.key, &request.region)
+    };
+    if is_write(request)
+        && call
+            .same_call()
+            .take_while(|it| !std::ptr::eq(*it, request))
+            .any(created_it)
+    {
+        variants.push(Variant::new("write", call.fault(refuse(NOT_FOUND, 1))).rare_if(true));
+    }
+    let part = match request.kms_operation() {
+        Some(Operation::CreateKey) => Part::Whole,
+        Some(Operation::CreateAlias) => Part::Alias,
+        _ => return variants,
+    };
+    let reads = call.later().filter(|it| it.reads_change(part, request));
+    for (skip, read) in reads.enumerate().take(LATE_READS_MAX).skip(1) {
+        let fault = TestFault {
+            skip: Some(skip),
+            ..stale(part, 1, call)
+        };
+        let label = format!("{} {:?}", read.operation, read.stack);
+        variants.push(Variant::new(&label, fault).rare_if(true).secondary());
+    }
+    variants
+}
+
+pub(super) fn slow_regions(call: &Call<'_>) -> Vec<Variant> {
+    let write = call.request;
+    // A test that checks the result itself expects it to be complete.
+    let later = || {
+        call.later_with_checks()
+            .filter(|it| it.may_share_key_with(write))
+    };
+    let (Some(facts), Some(operation), true) = (
+        &write.key_facts,
+        write.kms_operation(),
+        call.succeeded() && later().next().is_some(),
+    ) else {
+        return Vec::new();
+    };
+    let is_called = |region: &&RegionName| {
+        call.later()
+            .any(|it| it.region == **region && it.may_share_key_with(write))
+    };
+    let slow =
+        |label, ms, at, effect| Variant::new(label, lasting(ms, call, cluster_fault(at, effect)));
+    let stretch = |phase: Phase| {
+        Effect::Stretch(Stretch {
+            phase: phase.into(),
+        })
+    };
+    let by = |ms: i64| Delay {
+        by_ms: ms.unsigned_abs(),
+        ..Delay::default()
+    };
+    // These writes begin an exchange of several messages, whose phases are held instead.
+    match (operation, &write.target_region) {
+        (Operation::ReplicateKey, Some(to)) => {
+            let creating = slow(
+                "",
+                LAG_MS,
+                At::Region(to.to_string()),
+                Effect::SlowReplicas(by(LAG_MS)),
+            );
+            let absent =
+                is_called(&to).then(|| slow("absent", LAG_MS, keys(to), stretch(Phase::Creating)));
+            std::iter::once(creating).chain(absent).collect()
+        }
+        (Operation::UpdatePrimaryRegion, Some(to)) => {
+            vec![slow("", LAG_MS, keys(to), stretch(Phase::Updating))]
+        }
+        (Operation::RotateKeyOnDemand, _) => {
+            let rotation_ms = i64::try_from(ROTATION_TAKES_MS).unwrap_or_default();
+            let running = slow(
+                "",
+                rotation_ms + LAG_MS,
+                keys(&facts.primary),
+                stretch(Phase::Prepare),
+            );
+            let replica = facts
+                .others
+                .iter()
+                .find(|region| later().any(|it| it.region == **region));
+            let late_replica = replica.map(|to| {
+                let link = Link {
+                    from: facts.primary.to_string(),
+                    to: to.to_string(),
+                    both_directions: false,
+                };
+                slow(
+                    "switch",
+                    rotation_ms + 3 * SWITCH_LAG_MS,
+                    At::Link(link),
+                    Effect::Delay(by(SWITCH_LAG_MS)),
+                )
+            });
+            std::iter::once(running).chain(late_replica).collect()
+        }
+        (Operation::ImportKeyMaterial, _) if facts.primary != write.region => {
+            let mut next = call
+                .later()
+                .filter(|it| it.key == write.key && is_write(it));
+            let label = match next.next() {
+                // Only the last import can be what a rotation waits for.
+                Some(it) if it.operation == write.operation => return Vec::new(),
+                Some(it) => it.operation.as_str(),
+                None if is_called(&&facts.primary) => "",
+                None => return Vec::new(),
+            };
+            vec![slow(
+                label,
+                LAG_MS,
+                keys(&write.region),
+                Effect::HoldMaterial(()),
+            )]
+        }
+        _ => {
+            let hold = |(index, to): (usize, &RegionName)| Variant {
+                is_secondary: index > 0,
+                ..Variant::new(
+                    to.as_str(),
+                    lasting(LAG_MS, call, TestEffect::Hold(to.to_string())),
+                )
+            };
+            write
+                .effect
+                .sent_to
+                .iter()
+                .filter(is_called)
+                .enumerate()
+                .map(hold)
+                .collect()
+        }
+    }
+}

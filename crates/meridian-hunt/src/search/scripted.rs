@@ -1,0 +1,229 @@
+//! An executor for tests. It replays a trace in virtual time, and a script says how the application
+//! reacts to faults.
+
+use std::cell::Cell;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::ExitStatus;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use futures::future::LocalBoxFuture;
+use meridian_harness::Target;
+use meridian_harness::app::Exit;
+use meridian_harness::trace::{
+    AttemptEnd, Category, Returned, TestFailure, TestOutcome, TestRecord, Trace, TracedRequest,
+};
+use meridian_harness::write_effect::WriteEffect;
+use meridian_scenario::{TestEffect, TestFault};
+
+use super::{Options, search};
+use crate::baseline::Baseline;
+use crate::fixture::{region, trace};
+use crate::kind::Kind;
+use crate::report::Report;
+use crate::runner::{Run, RunExecutor, RunRequest};
+use crate::verdict::outlasts_retries;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Reaction {
+    /// It sends a refused request to another region, and the test passes.
+    Handles,
+    /// It ignores the error, and the test passes.
+    Swallows,
+    /// The SDK retries until the fault has ended.
+    Outlasts,
+    /// The request's error reaches the test.
+    Raises,
+    /// An assertion fails on this value.
+    Returns(Returned),
+    /// It sleeps until the fault has ended.
+    Sleeps,
+    SkipsTest,
+    /// The test passes, and the runner fails.
+    FailsRunner,
+}
+
+/// One test in one run.
+pub struct Situation<'a> {
+    pub test: &'a str,
+    pub faults: Vec<&'a TestFault>,
+    /// The calm run has the number 1.
+    pub run: u64,
+}
+
+pub struct Scripted<'a> {
+    pub calm: Trace,
+    pub script: &'a dyn Fn(&Situation<'_>) -> Reaction,
+    pub lost_plugin: Option<&'static str>,
+    /// Each run takes one second.
+    runs: Cell<u64>,
+}
+
+impl<'a> Scripted<'a> {
+    pub fn new(calm: &str, script: &'a dyn Fn(&Situation<'_>) -> Reaction) -> Scripted<'a> {
+        Scripted {
+            calm: trace(calm),
+            script,
+            lost_plugin: None,
+            runs: Cell::new(0),
+        }
+    }
+
+    pub fn hunt(&self, only: &[Kind]) -> Report {
+        self.hunt_within(only, 10_000, 1)
+    }
+
+    pub fn hunt_within(&self, only: &[Kind], runs: u64, jobs: usize) -> Report {
+        self.runs.set(0);
+        let directory = tempfile::tempdir().expect("a directory");
+        let options = Options {
+            plan: meridian_harness::Plan::for_command(&[], Target::New(Box::default())),
+            budget: Duration::from_secs(runs),
+            only: only.to_vec(),
+            jobs,
+            before_each: None,
+            baseline: &Baseline::default(),
+            directory: Some(directory.path().to_owned()),
+            again: &|_| String::new(),
+            on_event: &|_| {},
+        };
+        futures::executor::block_on(search(&options, self)).expect("the hunt runs")
+    }
+
+    /// Adds the test to the trace, and returns its reaction.
+    fn run_test(&self, test: &str, faults: &[TestFault], trace: &mut Trace) -> Reaction {
+        let own = || {
+            faults
+                .iter()
+                .enumerate()
+                .filter(|it| it.1.test.as_deref() == Some(test))
+        };
+        let situation = Situation {
+            test,
+            faults: own().map(|it| it.1).collect(),
+            run: self.runs.get(),
+        };
+        let reaction = (self.script)(&situation);
+        let requests = self.calm.requests.iter().rev();
+        let mut pending: Vec<_> = requests
+            .filter(|it| it.scope.test.as_deref() == Some(test))
+            .cloned()
+            .collect();
+        let (mut active, mut error) = (Vec::new(), String::new());
+        while let Some(mut request) = pending.pop() {
+            let earlier = |fault| {
+                trace
+                    .requests
+                    .iter()
+                    .filter(|it| it.is_counted_by(fault))
+                    .count()
+            };
+            let due = own().find(|(_, it)| request.is_counted_by(it) && earlier(it) + 1 == it.call);
+            if let Some((index, fault)) = due {
+                trace.triggers[index] = Some(trace.requests.len());
+                active.extend((reaction != Reaction::Sleeps).then_some(index));
+                let is_last = own().all(|it| trace.triggers[it.0].is_some());
+                let reaction = if is_last { reaction } else { Reaction::Handles };
+                if let Some(code) = apply(fault, reaction, &mut request, &mut pending) {
+                    error = code;
+                }
+            }
+            request.faults.clone_from(&active);
+            trace.requests.push(request);
+        }
+        let failed = |message: &str, category, returned| {
+            let (message, details) = (message.to_owned(), message.to_owned());
+            let (category, returned) = (Some(category), Some(returned));
+            TestOutcome::Failed(TestFailure {
+                message,
+                details,
+                category,
+                returned,
+                ..TestFailure::default()
+            })
+        };
+        let outcome = Some(match reaction {
+            Reaction::Raises => failed(
+                &format!("ClientError: {error}"),
+                Category::Error,
+                Returned::Raised,
+            ),
+            Reaction::Returns(value) => failed("AssertionError", Category::Assertion, value),
+            Reaction::SkipsTest => TestOutcome::Skipped,
+            _ => TestOutcome::Passed,
+        });
+        trace.tests.insert(
+            test.to_owned(),
+            TestRecord {
+                outcome,
+                ..self.calm.tests[test].clone()
+            },
+        );
+        reaction
+    }
+}
+
+/// Changes the request at which a fault begins, and those after it. Returns the error that it gets.
+fn apply(
+    fault: &TestFault,
+    reaction: Reaction,
+    request: &mut TracedRequest,
+    pending: &mut Vec<TracedRequest>,
+) -> Option<String> {
+    let end = match &fault.effect {
+        TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => {
+            AttemptEnd::Refused(code.clone())
+        }
+        TestEffect::Disconnect | TestEffect::Silence => {
+            AttemptEnd::Refused("ConnectionReset".into())
+        }
+        _ if reaction != Reaction::Raises => return None,
+        TestEffect::OtherClient { .. } => AttemptEnd::Failed("DisabledException".into()),
+        _ => AttemptEnd::Failed("KMSInvalidStateException".into()),
+    };
+    match reaction {
+        Reaction::Outlasts => {
+            request.attempts.resize(20, request.attempts[0].clone());
+            return None;
+        }
+        Reaction::Handles if !outlasts_retries(fault) => return None,
+        Reaction::Handles => pending.push(TracedRequest {
+            region: region("eu"),
+            ..request.clone()
+        }),
+        Reaction::Raises | Reaction::Returns(_) => pending.clear(),
+        _ => {}
+    }
+    (request.attempts[0].end, request.effect) = (end, WriteEffect::default());
+    request.end().code().map(str::to_owned)
+}
+
+impl RunExecutor for Scripted<'_> {
+    fn run(&self, request: RunRequest) -> LocalBoxFuture<'_, anyhow::Result<Run>> {
+        self.runs.set(self.runs.get() + 1);
+        let mut run = Run {
+            lost_plugin: self.lost_plugin,
+            ..Run::default()
+        };
+        run.trace.triggers = vec![None; request.faults.len()];
+        let mut has_failed = false;
+        for test in self
+            .calm
+            .tests
+            .keys()
+            .filter(|it| request.tests.is_empty() || request.tests.contains(it))
+        {
+            has_failed |=
+                self.run_test(test, &request.faults, &mut run.trace) == Reaction::FailsRunner;
+        }
+        has_failed |= run.failed_tests().next().is_some();
+        run.exit = Some(Exit::Status(ExitStatus::from_raw(
+            i32::from(has_failed) << 8,
+        )));
+        futures::future::ok(run).boxed_local()
+    }
+
+    fn elapsed(&self) -> Duration {
+        Duration::from_secs(self.runs.get())
+    }
+}

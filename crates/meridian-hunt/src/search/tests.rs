@@ -1,0 +1,354 @@
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use meridian_harness::trace::Returned;
+use meridian_scenario::{TestEffect, TestFault};
+
+use super::scripted::Reaction::{
+    self, FailsRunner, Handles, Outlasts, Raises, Returns, SkipsTest, Sleeps, Swallows,
+};
+use super::scripted::{Scripted, Situation};
+use crate::finding::Severity;
+use crate::kind::Kind;
+use crate::report::{Report, Status};
+use crate::suite::hash;
+
+const WRONG: Reaction = Returns(Returned::Plain);
+const ENCRYPT: &str = "a us Encrypt app:1";
+const REPLICATED: &str = "a us Encrypt app:1 replicated";
+const NEW_ALIAS: &str = "a us CreateAlias app:1; a us Encrypt app:2";
+
+/// Reacts in this way if one of the test's faults matches.
+fn when(
+    matches: impl Fn(&TestFault) -> bool,
+    reaction: Reaction,
+) -> impl Fn(&Situation<'_>) -> Reaction {
+    move |it| {
+        if it.faults.iter().any(|it| matches(it)) {
+            reaction
+        } else {
+            Handles
+        }
+    }
+}
+
+fn hunt(kind: Kind, calm: &str, reaction: Reaction) -> Report {
+    Scripted::new(calm, &when(|_| true, reaction)).hunt(&[kind])
+}
+
+/// The rules of the findings, with `?` after a warning.
+fn found(report: &Report) -> String {
+    let rules = report.findings.iter().map(|it| {
+        format!(
+            "{}{}",
+            it.rule.name(),
+            if it.severity == Severity::Warning {
+                "?"
+            } else {
+                ""
+            }
+        )
+    });
+    let mut rules: Vec<_> = rules.collect();
+    rules.dedup();
+    rules.join(" ")
+}
+
+fn ids(report: &Report) -> BTreeSet<String> {
+    assert!(report.is_complete(), "{:?}", report.summary());
+    report.findings.iter().map(|it| it.id.clone()).collect()
+}
+
+#[test]
+fn every_kind_finds_its_mistake_and_nothing_after_the_repair() {
+    let many_keys = ["a us CreateKey app:1"; 20].join(";");
+    for kind in Kind::ALL {
+        let (calm, reaction, expected) = match kind {
+            Kind::RegionsDown | Kind::DisabledKeys => (REPLICATED, Raises, "no-failover"),
+            Kind::EndingOutages | Kind::SecondFaults => (REPLICATED, WRONG, "error-handling"),
+            Kind::LastingRefusals => (ENCRYPT, WRONG, "error-handling"),
+            Kind::LateReads => (NEW_ALIAS, WRONG, "stale-read"),
+            Kind::SlowRegions => (
+                "a us ImportKeyMaterial app:1 replicated; a eu DescribeKey app:2",
+                WRONG,
+                "replication-lag",
+            ),
+            Kind::LostAnswers => (NEW_ALIAS, Raises, "not-idempotent"),
+            Kind::RefusedCalls => (ENCRYPT, Raises, "no-retries"),
+            Kind::SlowCalls | Kind::HungCalls => (ENCRYPT, Raises, "timeout"),
+            Kind::Rotations => ("a us Decrypt app:1 replicated imported", WRONG, "rotation"),
+            Kind::ExpiredMaterial => (
+                "a us Encrypt app:1 replicated imported",
+                Raises,
+                "no-failover",
+            ),
+            Kind::ShortPages => ("a us ListKeys app:1", WRONG, "pagination"),
+            Kind::UnreadableKeys => (
+                "a us ListKeys app:1; a us DescribeKey app:2; a us DescribeKey app:2 other-key",
+                WRONG,
+                "unreadable-key unreadable-key?",
+            ),
+            Kind::OperatorChanges => (
+                "a us EnableKeyRotation app:1 replicated",
+                Raises,
+                "operator-change",
+            ),
+            Kind::Deadlines => (
+                "a us GetParametersForImport app:1<test:1; a us ImportKeyMaterial app:2<test:2",
+                Raises,
+                "expiry",
+            ),
+            Kind::Quotas => (many_keys.as_str(), Raises, "throttling"),
+            Kind::RareStaleness => (
+                "a us CreateKey app:1; a us CreateAlias app:2",
+                Raises,
+                "stale-read?",
+            ),
+        };
+        let is_fatal = |it: &TestFault| match kind {
+            Kind::EndingOutages => matches!(it.effect, TestEffect::Outage { brief: true, .. }),
+            Kind::SecondFaults => it.region == "eu-test-1",
+            _ => true,
+        };
+        let broken = Scripted::new(calm, &when(is_fatal, reaction)).hunt(&[kind]);
+        assert_eq!(
+            (
+                found(&broken).as_str(),
+                broken.findings.first().and_then(|it| it.kind)
+            ),
+            (expected, Some(kind))
+        );
+        let repaired = hunt(kind, calm, Handles);
+        assert_eq!(
+            (found(&repaired).as_str(), repaired.status()),
+            ("", Status::Survived),
+            "{kind:?}"
+        );
+    }
+}
+
+#[test]
+fn an_outage_is_also_a_closed_connection_and_silence() {
+    for effect in [TestEffect::Disconnect, TestEffect::Silence] {
+        let script = when(|it| it.effect == effect, Raises);
+        assert_eq!(
+            found(&Scripted::new(REPLICATED, &script).hunt(&[])),
+            "no-failover"
+        );
+    }
+}
+
+#[test]
+fn a_failure_is_judged_by_what_the_application_returned() {
+    let question = "a us DescribeKey app:1 missing";
+    for (calm, returned, expected) in [
+        (ENCRYPT, Returned::Failure, "gives-up?"),
+        (ENCRYPT, Returned::Raised, "gives-up?"),
+        (REPLICATED, Returned::Failure, "no-failover"),
+        (ENCRYPT, Returned::Nothing, "error-handling"),
+        (ENCRYPT, Returned::False, "undecided?"),
+        (ENCRYPT, Returned::Other, "undecided?"),
+        (question, Returned::Plain, "error-handling"),
+        (question, Returned::Raised, "gives-up?"),
+    ] {
+        assert_eq!(
+            found(&hunt(Kind::LastingRefusals, calm, Returns(returned))),
+            expected,
+            "{calm} {returned:?}"
+        );
+    }
+}
+
+#[test]
+fn damage_is_found_whether_the_test_passes_or_gives_up() {
+    let grant = "a us CreateGrant app:1; a us Encrypt app:2; a us RevokeGrant app:3";
+    for (calm, refused, reaction, expected) in [
+        (grant, "RevokeGrant", Swallows, "lasting-damage"),
+        (grant, "Encrypt", Raises, "lasting-damage"),
+        (grant, "RevokeGrant", Raises, "gives-up?"),
+        (NEW_ALIAS, "CreateAlias", Swallows, "lasting-damage"),
+        (NEW_ALIAS, "Encrypt", Raises, "gives-up?"),
+        (
+            "a us DeleteAlias app:1; a us CreateAlias app:2",
+            "CreateAlias",
+            Raises,
+            "lasting-damage",
+        ),
+    ] {
+        let script = when(|it| it.operation == refused, reaction);
+        let report = Scripted::new(calm, &script).hunt(&[Kind::LastingRefusals]);
+        assert_eq!(found(&report), expected, "{calm}: {refused}");
+    }
+}
+
+#[test]
+fn two_callers_of_one_line_have_two_ids_and_share_the_released_one() {
+    let calm = "a us CreateAlias app:1<app:2; b us CreateAlias app:1<app:3";
+    let [one, other] = &hunt(Kind::LostAnswers, calm, Raises).findings[..] else {
+        panic!("two findings")
+    };
+    assert_ne!(one.id, other.id);
+    assert!(one.aliases.len() == 1 && one.aliases == other.aliases);
+}
+
+#[test]
+fn silent_errors_come_first_and_giving_up_last() {
+    let script = |it: &Situation<'_>| match (it.faults.len(), it.test) {
+        (0, _) => Handles,
+        (_, "c") => WRONG,
+        _ => Raises,
+    };
+    let calm = "a us Sign app:1; b us Encrypt app:2 replicated; c us Decrypt app:3";
+    let report = Scripted::new(calm, &script).hunt(&[Kind::LastingRefusals]);
+    assert_eq!(found(&report), "error-handling no-failover gives-up?");
+}
+
+/// Tests that share lines and callers. An error reaches every test of its path, and a wrong result
+/// only those that check enough.
+#[test]
+fn complete_hunts_agree_and_include_the_findings_of_each_test_alone() {
+    const OPERATIONS: [&str; 4] = ["Encrypt", "Decrypt", "CreateAlias", "ListKeys"];
+    let mut total = 0;
+    for seed in 0..30_u64 {
+        let draw = |what: &str, of: u64| usize::try_from(hash((seed, what)) % of).unwrap();
+        let test = |number: usize| {
+            let (line, caller) = (
+                draw(&format!("line {number}"), 4),
+                draw(&format!("caller {number}"), 2),
+            );
+            let flag = ["", "replicated"][draw(&format!("key {number}"), 2)];
+            format!(
+                "t{number}-{caller} us {} app:{line}<app:1{caller}<test:{number} {flag}",
+                OPERATIONS[line]
+            )
+        };
+        let tests: Vec<String> = (0..6).map(test).collect();
+        let script = |it: &Situation<'_>| {
+            let [fault] = it.faults[..] else {
+                return Handles;
+            };
+            let path = format!("{:?} {} {}", fault.effect, fault.operation, &it.test[2..]);
+            match draw(&path, 4) {
+                0 => Raises,
+                1 if draw(it.test, 2) == 0 => WRONG,
+                _ => Handles,
+            }
+        };
+        let mut suite = Scripted::new(&tests.join(";"), &script);
+        let all = ids(&suite.hunt(&[]));
+        for (name, record) in &mut suite.calm.tests {
+            record.duration = Duration::from_secs(draw(name, 30) as u64);
+        }
+        assert_eq!(ids(&suite.hunt_within(&[], 10_000, 3)), all, "seed {seed}");
+        for test in &tests {
+            let alone = ids(&Scripted::new(test, &script).hunt(&[]));
+            assert!(alone.is_subset(&all), "seed {seed}: {test}");
+        }
+        total += all.len();
+    }
+    assert!(total > 100);
+}
+
+#[test]
+fn nothing_survives_that_was_not_tested() {
+    for (kind, calm, reaction, reason) in [
+        (Kind::RefusedCalls, ENCRYPT, SkipsTest, "was skipped"),
+        (
+            Kind::LastingRefusals,
+            ENCRYPT,
+            Outlasts,
+            "the SDK retries for longer",
+        ),
+        (
+            Kind::LateReads,
+            NEW_ALIAS,
+            Sleeps,
+            "did not reach the application",
+        ),
+    ] {
+        let report = hunt(kind, calm, reaction);
+        assert_eq!(report.status(), Status::Incomplete);
+        assert!(
+            report.summary().1.contains(reason),
+            "{:?}",
+            report.summary()
+        );
+    }
+    assert_eq!(hunt(Kind::LastingRefusals, ENCRYPT, Outlasts).runs, 2);
+    assert_eq!(
+        hunt(Kind::RefusedCalls, ENCRYPT, FailsRunner).status(),
+        Status::Failed
+    );
+    let mut without_plugin = Scripted::new(ENCRYPT, &|_| Handles);
+    without_plugin.lost_plugin = Some("NODE_OPTIONS");
+    assert_eq!(without_plugin.hunt(&[]).status(), Status::Incomplete);
+}
+
+#[test]
+fn a_lag_is_extended_beyond_a_fixed_sleep() {
+    let script = |it: &Situation<'_>| match it.faults.first() {
+        None => Handles,
+        Some(fault) if fault.lasting.is_some_and(|it| it.ms() < 5_000) => Sleeps,
+        Some(_) => WRONG,
+    };
+    assert_eq!(
+        found(&Scripted::new(NEW_ALIAS, &script).hunt(&[Kind::LateReads])),
+        "stale-read"
+    );
+}
+
+#[test]
+fn a_test_that_fails_without_faults_is_named_and_the_others_are_hunted() {
+    let script = |it: &Situation<'_>| {
+        if it.test == "red" || !it.faults.is_empty() {
+            Raises
+        } else {
+            Handles
+        }
+    };
+    let report =
+        Scripted::new("a us Encrypt app:1; red us Sign app:2", &script).hunt(&[Kind::RefusedCalls]);
+    assert_eq!(
+        (found(&report).as_str(), &report.failing_tests[..]),
+        ("no-retries", &["red".to_owned()][..])
+    );
+    assert!(report.calm_failed && !report.is_complete());
+}
+
+#[test]
+fn a_flaky_test_is_no_finding() {
+    for period in 2..5 {
+        let script = |it: &Situation<'_>| {
+            if it.run % period == 2 % period {
+                WRONG
+            } else {
+                Handles
+            }
+        };
+        let report = Scripted::new(ENCRYPT, &script).hunt(&[Kind::SlowCalls]);
+        assert_eq!(
+            (found(&report).as_str(), report.status()),
+            ("", Status::Incomplete),
+            "{period}"
+        );
+    }
+}
+
+#[test]
+fn a_budget_that_ends_at_any_run_never_hides_a_failure() {
+    let calm: Vec<_> = (1..=8).map(|it| format!("a us Encrypt app:{it}")).collect();
+    let script = when(
+        |it| it.function.as_deref() == Some("app::function_6"),
+        WRONG,
+    );
+    let suite = Scripted::new(&calm.join(";"), &script);
+    let whole = suite.hunt(&[Kind::SlowCalls]);
+    assert_eq!(whole.findings[0].location.as_ref().unwrap().line, 6);
+    let mut summaries = String::new();
+    for runs in 1..whole.runs as u64 {
+        let report = suite.hunt_within(&[Kind::SlowCalls], runs, 1);
+        assert!(!report.is_complete(), "{runs}");
+        summaries += &report.summary().1;
+    }
+    assert!(summaries.contains("before the cause was isolated"));
+}

@@ -1,0 +1,120 @@
+//! Compares what a test has left in KMS with what it leaves without faults.
+
+use meridian_harness::trace::balance::{Balance, words};
+use meridian_harness::trace::{AttemptEnd, Returned, Trace, TracedRequest};
+use meridian_kms::Operation;
+use meridian_scenario::test_fault::Item;
+
+use super::{Damage, Evidence, Problem};
+use crate::cause::Rule;
+use crate::finding::Severity;
+use crate::kind::Kind;
+
+const ADDED: bool = true;
+const REMOVED: bool = false;
+
+/// How bad it is if a change happens more often than without the fault. Less often is an error.
+fn excess(change: (Item, bool)) -> Option<Severity> {
+    match change {
+        (Item::Grants | Item::DisabledKeys, ADDED) | (_, REMOVED) => Some(Severity::Error),
+        (Item::Keys | Item::Rotations, ADDED) => Some(Severity::Warning),
+        (_, ADDED) => None,
+    }
+}
+
+impl Evidence<'_> {
+    /// For a test that passes.
+    pub(super) fn silent_damage(&self, fault: usize) -> Option<Problem> {
+        let trigger = self.trigger_request(fault);
+        let test = trigger.scope.test.as_deref();
+        let returned = test.and_then(|it| self.run.trace.tests.get(it)?.returned);
+        // After these, correct code has other work to do.
+        let changes_state = matches!(
+            self.kind,
+            Kind::Rotations
+                | Kind::OperatorChanges
+                | Kind::ExpiredMaterial
+                | Kind::DisabledKeys
+                | Kind::UnreadableKeys
+                | Kind::Deadlines
+        );
+        if changes_state
+            || self.suite.is_in_fixture(trigger)
+            || matches!(
+                returned,
+                Some(Returned::Raised | Returned::Failure | Returned::False)
+            )
+        {
+            return None;
+        }
+        let [expected, actual] = [self.calm, self.run].map(|it| Balance::of_test(&it.trace, test));
+        let changes = expected.0.keys().chain(actual.0.keys());
+        let differences = changes.filter_map(|&change| {
+            let damage = Damage {
+                change,
+                expected: expected.count(change),
+                actual: actual.count(change),
+            };
+            let severity = match damage.actual.cmp(&damage.expected) {
+                std::cmp::Ordering::Less => Severity::Error,
+                std::cmp::Ordering::Equal => return None,
+                std::cmp::Ordering::Greater => excess(change)?,
+            };
+            Some((severity, damage))
+        });
+        let (severity, damage) =
+            differences.min_by_key(|it| (std::cmp::Reverse(it.0), it.1.change))?;
+        let error = format!(
+            "the test passes, but {}: {} instead of {}",
+            words(damage.change),
+            damage.actual,
+            damage.expected
+        );
+        let rule = if damage.change == (Item::Keys, ADDED) && severity == Severity::Warning {
+            Rule::KeyLeftOver
+        } else {
+            Rule::Damage
+        };
+        let problem = self.problem(rule, fault, trigger, false, error);
+        Some(Problem {
+            severity: severity.min(problem.severity),
+            damage: Some(damage),
+            ..problem
+        })
+    }
+
+    /// For an application that has given up. Work that is not done is no damage, but a temporary
+    /// grant that stays is, and so is something that it has removed and not put back.
+    pub(super) fn unfinished_change(&self, fatal: &TracedRequest) -> Option<String> {
+        let [expected, actual] =
+            [self.calm, self.run].map(|it| Balance::of(same_call(&it.trace, fatal)));
+        let tried_to_revoke = same_call(&self.run.trace, fatal).any(|it| {
+            matches!(
+                it.kms_operation(),
+                Some(Operation::RevokeGrant | Operation::RetireGrant)
+            ) && *it.end() != AttemptEnd::Succeeded
+        });
+        let net_loss = |it: &Balance, item| {
+            it.count((item, REMOVED))
+                .saturating_sub(it.count((item, ADDED)))
+        };
+        let lost = [Item::Aliases, Item::KeyMaterials, Item::Keys].into_iter();
+        let mut lost = lost.filter(|it| net_loss(&actual, *it) > net_loss(&expected, *it));
+        let grants = (Item::Grants, ADDED);
+        let change = match actual.count(grants) > expected.count(grants) && !tried_to_revoke {
+            true => grants,
+            false => (lost.next()?, REMOVED),
+        };
+        Some(format!("it gives up and leaves {}", words(change)))
+    }
+}
+
+fn same_call<'t>(
+    trace: &'t Trace,
+    request: &'t TracedRequest,
+) -> impl Iterator<Item = &'t TracedRequest> {
+    trace
+        .requests
+        .iter()
+        .filter(|it| !it.is_from_test_code() && it.may_share_call_with(request))
+}

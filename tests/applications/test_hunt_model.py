@@ -1,0 +1,87 @@
+"""The faults that the hunt derives from the cluster's model, on a suite and its repaired twin."""
+
+import sys
+
+import botocore.session
+import pytest
+
+from hunting import PYTEST, Project
+from test_hunt_faults import SEED
+
+# The test, the kind of fault, and the rule and a part of the sentence of each finding.
+CASES = [
+    ("pages", "short-pages", [("pagination", "needs more than one page")]),
+    ("scan", "unreadable-keys", [("unreadable-key", "is denied"), ("unreadable-key", "not find")]),
+    ("closed", "regions-down", [("no-failover", "closes every connection")]),
+    ("silence", "regions-down", [("no-failover", "stops responding")]),
+    ("refusals", "lasting-refusals", [("error-handling", "DescribeKey in us-east-1 is throttled")]),
+    ("grant", "lost-answers", [("lasting-damage", "its response is lost")]),
+    ("alias", "operator-changes", [("operator-change", "the alias moves")]),
+    ("primary", "operator-changes", [("operator-change", "the primary region moves")]),
+    ("imports", "slow-regions", [("replication-lag", "is not replicated to eu-west-1")]),
+    ("expiry", "deadlines", [("expiry", "first expiration date")]),
+    ("token", "deadlines", [("expiry", "GetParametersForImport")]),
+    ("session", "deadlines", [("expiry", "GetSessionToken")]),
+    ("quota", "quotas", [("throttling", "request quota")]),
+    ("new_key", "rare-staleness", [("stale-read", "not find"), ("stale-read", "after another")]),
+]
+# On a busy machine, the application stays below the quota.
+MARKS = {"pages": [], "quota": [pytest.mark.slow, pytest.mark.serial]}
+
+
+def hunt(directory, test, kind, **variables):
+    project = Project.copy("accounts", directory, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **variables)
+    (project.directory / "seed.yaml").write_text(SEED)
+    command = ("--", *PYTEST, f"test_app.py::test_{test}")
+    result = project.hunt("--only", kind, "--seed-file=seed.yaml", *command, code=None)
+    assert result.get("complete"), result["printed"]
+    found = result["findings"] + result["warnings"]
+    return project, [it for it in found if not it["id"].startswith("gives-up")]
+
+
+@pytest.mark.parametrize(
+    ("test", "kind", "expected"),
+    [pytest.param(*it, id=it[0], marks=MARKS.get(it[0], pytest.mark.slow)) for it in CASES],
+)
+def test_a_mistake_is_found_and_repeats(tmp_path, test, kind, expected):
+    project, found = hunt(tmp_path, test, kind)
+    assert len(found) == len(expected), found
+    for rule, words in expected:
+        [finding] = [it for it in found if it["id"].startswith(rule) and words in it["name"]]
+        assert finding["path"][0]["function"] == f"test_{test}"
+        project.repeat(finding, code=4 if rule == "lasting-damage" else 1)
+    assert found[0]["severity"] == ("warning" if kind == "rare-staleness" else "error")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("test", "kind"), [it[:2] for it in CASES])
+def test_the_repaired_twin_has_no_finding(tmp_path, test, kind):
+    assert hunt(tmp_path, test, kind, REPAIRED="1")[1] == []
+
+
+WITHOUT_OWN_RULE = {
+    "they change nothing, and meet the faults of the writes that they read": """
+        Decapsulate Decrypt DeriveSharedSecret DescribeKey Encapsulate Encrypt GenerateDataKey
+        GenerateDataKeyPair GenerateDataKeyPairWithoutPlaintext GenerateDataKeyWithoutPlaintext
+        GenerateMac GetKeyLastUsage GetKeyPolicy GetKeyRotationStatus GetParametersForImport
+        GetPublicKey ReEncrypt Sign Verify VerifyMac""",
+    "it depends on no state": "GenerateRandom",
+    "the cluster has no stale view of key stores": """
+        ConnectCustomKeyStore CreateCustomKeyStore DeleteCustomKeyStore DisconnectCustomKeyStore
+        UpdateCustomKeyStore""",
+}
+
+
+def test_every_operation_has_a_rule_or_a_reason(tmp_path):
+    project = Project.copy("accounts", tmp_path)
+    (project.directory / "seed.yaml").write_text(SEED)
+    options = ("--budget", "1ms", "--seed-file=seed.yaml")
+    sites = project.hunt(*options, "--", sys.executable, "every_write.py", code=0)["sites"]
+    lagging, paged = (
+        {it["operation"] for it in sites if kind in it["kinds"]}
+        for kind in ("late-reads", "short-pages")
+    )
+    model = botocore.session.get_session().get_service_model("kms")
+    inputs = {it: model.operation_model(it).input_shape.members for it in model.operation_names}
+    assert paged == {it for it, members in inputs.items() if "Marker" in members}
+    assert set(inputs) - paged - lagging == set(" ".join(WITHOUT_OWN_RULE.values()).split())

@@ -6,9 +6,15 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+ERRORS = {
+    "refused": (500, "KMSInternalException"),
+    "throttled": (400, "ThrottlingException"),
+    "missing": (400, "NotFoundException"),
+}
+
 
 class Handler(BaseHTTPRequestHandler):
-    """The request's KeyId says how it fails: refused, missing, closed, timeout or silent."""
+    """The request's KeyId says how it fails: closed, timeout, silent, or one of ERRORS."""
 
     def do_POST(self):
         how = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["KeyId"]
@@ -17,9 +23,9 @@ class Handler(BaseHTTPRequestHandler):
         elif how != "missing":
             file = self.server.retry / self.headers["amz-sdk-invocation-id"]
             file.write_text("timeout" if how == "timeout" else "")
-        if how in ("refused", "missing"):
-            code = "KMSInternalException" if how == "refused" else "NotFoundException"
-            self.send_response(500 if how == "refused" else 400)
+        if how in ERRORS:
+            status, code = ERRORS[how]
+            self.send_response(status)
             self.end_headers()
             self.wfile.write(json.dumps({"__type": code, "message": "it went wrong"}).encode())
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from harness import result_of
-from hunting import Project
+from hunting import PYTEST, Project
 
 PROTO = Path(__file__).resolve().parents[2] / "proto"
 
@@ -71,3 +71,13 @@ def test_a_hunt_names_the_line_the_status_and_its_message(tmp_path, source):
     assert "RESOURCE_EXHAUSTED: Rate exceeded" in finding["failure"]
     # As in 0.2.0, which did not know the line.
     assert finding["id"] == "no-retries-e3b0c442"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("source", [BLOCKING, ASYNC], ids=["blocking", "async"])
+def test_a_hunt_names_them_under_pytest_too(tmp_path, source):
+    files = {"app.py": CLIENT + source, "test_app.py": "def test_app():\n    import app\n"}
+    project = Project.of_files(tmp_path, files)
+    [finding] = project.hunt("--only", "refused-calls", "--", *PYTEST, code=1)["findings"]
+    assert "stub.CreateKey" in files["app.py"].splitlines()[finding["location"]["line"] - 1]
+    assert "RESOURCE_EXHAUSTED: Rate exceeded" in finding["failure"]

@@ -1,4 +1,4 @@
-"""The events that the plugin for JUnit writes when Maven runs suites/java."""
+"""The events that the plugin for JUnit writes when Maven or Gradle runs suites/java."""
 
 import json
 import re
@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import install
 import maven
 from hunting import Project
 from programs import program
@@ -111,6 +112,8 @@ def test_the_plugin_reports_calls_and_outcomes(folder):
         f"{OUTCOMES}$BrokenBeforeEach::neverRuns": ("failed", "setup"),
     }
     assert [test for test, it in ends.items() if it.get("timed_out")] == [f"{OUTCOMES}::hangs"]
+    categories = {"failsOnce": "assertion", "hangs": "deadline", "wrapsAwsError": "error"}
+    assert {it: ends[f"{OUTCOMES}::{it}"]["category"] for it in categories} == categories
     wrapped = ends[f"{OUTCOMES}::wrapsAwsError"]
     assert wrapped["message"].startswith('IllegalStateException: no "key" éé')
     assert len(wrapped["details"]) <= 8000
@@ -140,3 +143,22 @@ def test_a_hunt_names_the_test_and_the_line(tmp_path):
     assert finding["test"] == "com.example.OrdersTest::addsCustomer"
     assert finding["location"]["file"].endswith("Orders.java")
     project.repeat(finding)
+
+
+def test_gradle_reruns_its_tests_with_the_plugin(tmp_path, folder):
+    gradle = program("gradle")
+    # Maven downloads the dependencies.
+    events_of(folder)
+    variables = {"GRADLE_USER_HOME": str(tmp_path / "home"), "GRADLE_OPTS": maven.JVM_OPTIONS}
+    project = Project.copy("java", tmp_path, **variables)
+    (project.directory / "pom.xml").unlink()
+    options = ["--offline", "--no-daemon", "--build-cache", "--configuration-cache"]
+    options += [f"-Prepository={install.TARGET / 'maven'}"]
+    options += [f"-Dorg.gradle.jvmargs={maven.JVM_OPTIONS}"]
+    command = [gradle, *options, "test", "--tests", "OrdersTest"]
+    [finding] = project.hunt("--only", "late-reads", "--", *command, code=1)["findings"]
+    assert finding["test"] == f"{ORDERS}::addsCustomer"
+    assert finding["location"]["file"] == "src/main/java/com/example/Orders.java"
+    repeated = project.repeat(finding)
+    assert "NotFoundException: Alias" in repeated.stdout
+    assert "1 test completed, 1 failed" in repeated.stderr

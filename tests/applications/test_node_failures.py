@@ -7,16 +7,16 @@ from test_node_plugin import COMMANDS, Project, cluster, modules_for  # noqa: F4
 
 APP = "plugin-cases/failing.cjs"
 NAMES = "{ connect, crash, nested, read, translate }"
-RUNNERS = [
-    "node-cjs",
-    *(pytest.param(it, marks=pytest.mark.slow) for it in ("jest-in-band", "vitest-forks")),
-]
+SLOW_RUNNERS = ["jest-in-band", "mocha-serial", "vitest-forks"]
+RUNNERS = ["node-cjs", *(pytest.param(it, marks=pytest.mark.slow) for it in SLOW_RUNNERS)]
 # For each runner: its assertion, and how a test turns on fake timers and off again.
 TOOLS = {
     "node": """const same = assert.deepStrictEqual, real = () => test.mock.timers.reset(),
         fake = () => test.mock.timers.enable({ apis: ["setTimeout"] });""",
     "jest": """const same = (a, b) => expect(a).toEqual(b), real = jest.useRealTimers,
         fake = () => jest.useFakeTimers();""",
+    "mocha": """const same = assert.deepStrictEqual, real = () => setTimeout.clock.uninstall(),
+        fake = () => require("@sinonjs/fake-timers").install({ toFake: ["setTimeout"] });""",
     "vitest": """import { expect, vi } from "vitest"; const same = (a, b) => expect(a).toEqual(b),
         real = vi.useRealTimers, fake = vi.useFakeTimers;""",
 }
@@ -54,9 +54,10 @@ CASES = {
     "object": returning("{ errors: [], size: 500, get ok() { return false; } }", "other"),
 }
 BACKOFF = """
-    for (const how of ["refused", "closed", "timeout"]) test(`backoff ${how}`, async () => {
+    for (const how of ["throttled", "closed", "timeout"]) test(`backoff ${how}`, async () => {
+        const client = connect(undefined, 3, how === "throttled" ? "adaptive" : "standard");
         fake();
-        const { $metadata } = await read(how, connect()).catch((it) => it).finally(real);
+        const { $metadata } = await read(how, client).catch((it) => it).finally(real);
         same([$metadata.attempts, $metadata.totalRetryDelay], [3, 0]);
     });
 """
@@ -72,7 +73,9 @@ def run_tests(tmp_path, cluster, runner):  # noqa: F811
         file = project.write(runner, "failures", f"{header}\n{body}")
         with failing_kms(project.root.with_name("events")) as url:
             run = project.run(*COMMANDS[runner], *arguments, FAILING_KMS=url)
-        return run, {test.removeprefix(f"{file}::"): it for test, it in run.ends.items()}
+        # As in the harness, a test's first failure counts.
+        failures = {it["test"]: it for it in run.events[::-1] if it.get("outcome") == "failed"}
+        return run, {k.removeprefix(f"{file}::"): v for k, v in (run.ends | failures).items()}
 
     return run
 
@@ -94,3 +97,37 @@ def test_calls_and_failures_are_described(run_tests):
     assert clients["closed"] == (f"{APP}::connect attempts=3 timeout=none", False)
     assert clients["early request"] == (f"{APP}::connect attempts=1 timeout=0.3s", True)
     assert [it["in_test"] for it in calls["raises"]["stack"]] == [False] * 31 + [True]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", RUNNERS)
+@pytest.mark.parametrize("when", ["during", "after"])
+def test_an_unhandled_rejection_fails_the_test_that_caused_it(run_tests, when):
+    run, ends = run_tests(f"""
+        let release;
+        const released = new Promise((resolve) => (release = resolve));
+        const reject = () => new Promise((resolve) => {{ release(); setImmediate(resolve); }});
+        test("cause", async () => {{
+            const error = await read("refused").catch((it) => it);
+            released.then(() => translate(error));
+            {"await reject();" if when == "during" else ""}
+        }});
+        test("next", () => reject());
+    """)
+    assert [name for name, it in ends.items() if it["outcome"] == "failed"] == ["cause"], run.output
+    assert (ends["cause"]["category"], ends["cause"].get("returned")) == ("crash", None)
+    assert "KMSInternalException" in ends["cause"]["details"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("runner", SLOW_RUNNERS)
+def test_a_retried_test_keeps_its_first_failure(run_tests, runner):
+    body = """
+        if (typeof jest === "object") jest.retryTimes(2);
+        const attempts = [() => read("refused"), () => same(1, 2), () => {}];
+        test("retried", () => attempts.shift()());
+    """
+    options = {"mocha-serial": ["--retries=2"], "vitest-forks": ["--retry=2"]}
+    run, ends = run_tests(body, *options.get(runner, []))
+    assert run.code == 0, run.output
+    assert ends["retried"]["message"].startswith("KMSInternalException")

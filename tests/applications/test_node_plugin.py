@@ -1,4 +1,4 @@
-"""The Node.js plugin of `meridian hunt`, with node:test, jest and vitest on suites/node."""
+"""The Node.js plugin of `meridian hunt`, with each test runner on suites/node."""
 
 import fcntl
 import json
@@ -22,16 +22,20 @@ TIMEOUT_S = 600
 # The default of five seconds is too short on a busy machine.
 LONG_TIMEOUTS = {
     "jest": ("--testTimeout=120000",),
+    "mocha": ("--timeout=120000",),
     "vitest": ("--testTimeout=120000", "--hookTimeout=120000"),
 }
 # The arguments of node that run all test files in a folder.
 JEST = ("node_modules/jest/bin/jest.js", *LONG_TIMEOUTS["jest"])
 VITEST = ("node_modules/vitest/vitest.mjs", "run", *LONG_TIMEOUTS["vitest"])
+MOCHA = ("node_modules/mocha/bin/mocha.js", "*.test.js", *LONG_TIMEOUTS["mocha"])
 COMMANDS = {
     "node-cjs": ("--test",),
     "node-esm": ("--test",),
     "jest-workers": (*JEST, "--maxWorkers=2", "--no-cache"),
     "jest-in-band": (*JEST, "--runInBand"),
+    "mocha-serial": MOCHA,
+    "mocha-parallel": (*MOCHA, "--parallel", "--jobs=2"),
     "vitest-forks": (*VITEST, "--pool=forks"),
     "vitest-threads": (*VITEST, "--pool=threads"),
 }
@@ -47,12 +51,16 @@ NODE_TEST = """const { after: afterAll, afterEach, before: beforeAll, beforeEach
 JEST_OR_VITEST = """const testWithTimeout = (name, timeout, body) => test(name, body, timeout);
     const concurrently = (name, tests) => describe(name, () => {
         for (const it of Object.entries(tests)) test.concurrent(...it); });"""
+# mocha has no concurrent tests.
+MOCHA_NAMES = """const test = it, beforeAll = before, afterAll = after, concurrently = () => {};
+    const testWithTimeout = (name, timeout, body) => test(name, body).timeout(timeout);"""
 FROM_VITEST = 'import { afterAll, afterEach, beforeAll, beforeEach, describe, test } from "vitest";'
 # The suffix of a test file, and what plugin-cases/outcomes.js needs in front of it.
 HEADERS = {
     "node-cjs": ("cjs", f'const test = require("node:test"); {REQUIRES} {NODE_TEST}'),
     "node-esm": ("mjs", f'import test from "node:test"; {IMPORTS} {NODE_TEST}'),
     "jest": ("js", f"{REQUIRES} {JEST_OR_VITEST}"),
+    "mocha": ("js", f"{REQUIRES} {MOCHA_NAMES}"),
     "vitest": ("mjs", f"{FROM_VITEST} {IMPORTS} {JEST_OR_VITEST}"),
 }
 
@@ -152,7 +160,9 @@ def modules_for(runner):
 
 
 def hook_names(runner):
-    return ("before", "after") if runner.startswith("node") else ("beforeAll", "afterAll")
+    return (
+        ("before", "after") if runner.startswith(("node", "mocha")) else ("beforeAll", "afterAll")
+    )
 
 
 @pytest.mark.parametrize(
@@ -160,6 +170,7 @@ def hook_names(runner):
     [
         "node-test/app.test.mjs",
         pytest.param("jest/app.test.js", marks=pytest.mark.slow),
+        pytest.param("mocha/app.test.js", marks=pytest.mark.slow),
         pytest.param("vitest/app.test.mjs", marks=pytest.mark.slow),
     ],
 )
@@ -220,8 +231,10 @@ def test_outcomes_phases_and_calls(tmp_path, cluster, runner):
     project, file, other = project_with_outcomes(tmp_path, cluster, runner)
     run = project.run(*COMMANDS[runner])
 
-    assert run.code == 1, run.output
+    # mocha exits with the number of errors.
+    assert run.code == (7 if runner.startswith("mocha") else 1), run.output
     before, after = hook_names(runner)
+    concurrent = () if runner.startswith("mocha") else ("first", "second")
     steps = run.steps()
     assert steps.pop(f"{other}::other") == ["body", "passed"], run.output
     assert {test.removeprefix(f"{file}::"): it for test, it in steps.items()} == {
@@ -240,8 +253,7 @@ def test_outcomes_phases_and_calls(tmp_path, cluster, runner):
         "bad beforeAll > test": ["skipped"],
         "outer": [f"shared setup {before}", "passed", f"shared teardown {after}", "passed"],
         "outer > inner > test": ["body", "passed"],
-        "concurrent > first": ["body", "call", "call", "passed"],
-        "concurrent > second": ["body", "call", "call", "passed"],
+        **{f"concurrent > {it}": ["body", "call", "call", "passed"] for it in concurrent},
     }, run.output
 
     ends = {test.removeprefix(f"{file}::"): it for test, it in run.ends.items()}
@@ -274,7 +286,7 @@ def test_outcomes_phases_and_calls(tmp_path, cluster, runner):
     ]
     script = project.frame("plugin-cases/script.mjs", "client.send")
     assert run.stacks(f"{file}::starts a child") == [[script]]
-    for name in ("first", "second"):
+    for name in concurrent:
         [[_, frame], child] = run.stacks(f"{file}::concurrent > {name}")
         assert frame["line"] == project.frame(file, f"// in the {name}")["line"]
         assert child == [script]
@@ -285,12 +297,14 @@ def test_outcomes_phases_and_calls(tmp_path, cluster, runner):
 def test_only_the_selection_runs(tmp_path, cluster, runner):
     project, file, other = project_with_outcomes(tmp_path, cluster, runner)
     trace = project.root / "loaded"
+    # Any file may have root hooks for the tests of the others.
+    loads_all_files = runner.startswith("mocha")
 
     run = project.run(*COMMANDS[runner], selection=[f"{file}::twice #2", f"{file}::outer > inner"])
     assert run.code == 0, run.output
     expected = ["twice #2", "outer", "outer > inner > test"]
     assert list(run.steps()) == [f"{file}::{it}" for it in expected]
-    assert not trace.exists()
+    assert trace.exists() == loads_all_files
     if runner.startswith("vitest"):
         # No worker was started for the other file.
         assert re.search(r"Test Files +1 passed \(1\)", run.output), run.output
@@ -298,7 +312,7 @@ def test_only_the_selection_runs(tmp_path, cluster, runner):
     # In a command with several runners, the selection may belong to another one.
     run = project.run(*COMMANDS[runner], selection=["elsewhere.test.js::test"])
     assert (run.code, run.events) == (0, []), run.output
-    assert not trace.exists()
+    assert trace.exists() == loads_all_files
 
     run = project.run(*COMMANDS[runner], selection=[other])
     assert run.code == 0, run.output
@@ -307,7 +321,7 @@ def test_only_the_selection_runs(tmp_path, cluster, runner):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("runner", ["node-esm", "jest-in-band", "vitest-forks"])
+@pytest.mark.parametrize("runner", ["node-esm", "jest-in-band", "mocha-serial", "vitest-forks"])
 def test_a_runner_inside_a_test_reports_only_calls(tmp_path, cluster, runner):
     project = Project(tmp_path, cluster, modules_for(runner))
     project.write(runner, "inner", 'test("inner", () => app.createKey());')
@@ -383,7 +397,7 @@ def test_a_script_skips_its_backoff_after_a_test_fault(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("runner", ["node-test", "jest", "vitest"])
+@pytest.mark.parametrize("runner", ["node-test", "jest", "mocha", "vitest"])
 def test_a_hunt_names_the_test_and_the_line(tmp_path, runner):
     project = hunting.Project.copy("node", tmp_path)
     (project.directory / "node_modules").symlink_to(modules_for(runner))
@@ -392,3 +406,17 @@ def test_a_hunt_names_the_test_and_the_line(tmp_path, runner):
     assert finding["test"].startswith(f"{runner}/app.test.")
     assert (finding["location"]["file"], finding["location"]["line"]) == ("app.cjs", 21)
     project.repeat(finding)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("launcher", ["npm", "sh"])
+def test_a_script_that_replaces_node_options_keeps_the_plugin(tmp_path, launcher):
+    project = hunting.Project.copy("node", tmp_path)
+    (project.directory / "node_modules").symlink_to(node_modules())
+    (project.directory / "own.cjs").write_text('require("fs").writeFileSync("loaded", "");')
+    script = "NODE_OPTIONS='--require ./own.cjs' node --test node-test/app.test.mjs"
+    (project.directory / "package.json").write_text(json.dumps({"scripts": {"test": script}}))
+    command = (program("npm"), "test") if launcher == "npm" else ("sh", "-c", script)
+    [finding] = project.hunt("--only", "late-reads", "--", *command, code=1)["findings"]
+    assert finding["test"].endswith("adds a tenant")
+    assert (project.directory / "loaded").exists()

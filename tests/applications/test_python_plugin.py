@@ -5,6 +5,7 @@ import runpy
 from collections import namedtuple
 from dataclasses import dataclass
 from http import HTTPStatus
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -20,8 +21,8 @@ import asyncio, threading, boto3
 from concurrent.futures import ThreadPoolExecutor
 from botocore.config import Config
 
-def connect(attempts, timeout):
-    retries = {"total_max_attempts": attempts, "mode": "standard"}
+def connect(attempts, timeout, mode="standard"):
+    retries = {"total_max_attempts": attempts, "mode": mode}
     return boto3.client("kms", config=Config(retries=retries, read_timeout=timeout))
 
 kms = connect(1, 60)
@@ -84,11 +85,12 @@ CASES = {
     "deadline": ("asyncio.run(too_slow())", "deadline", "raised"),
 }
 BACKOFF = """
-@pytest.mark.parametrize("how", ["refused", "closed", "timeout"])
+@pytest.mark.parametrize("how", ["throttled", "closed", "timeout"])
 def test_backoff(how, monkeypatch):
     sleeps = []
     monkeypatch.setattr("time.sleep", sleeps.append)
-    handle(how, client=connect(3, 60))
+    monkeypatch.setattr("botocore.retries.bucket.TokenBucket.acquire", pytest.fail)
+    handle(how, client=connect(3, 60, "adaptive"))
     assert sleeps == [0, 0]
 """
 
@@ -129,6 +131,7 @@ def test_calls_and_failures_are_described(tmp_path):
     described = {name: (it["category"], it.get("returned")) for name, it in failed.items()}
     assert described == {name: it[1:] for name, it in CASES.items()}
     assert len(ends) == len(CASES) + 3
+    assert ends["backoff[closed]"]["returned"] == "nothing"
     assert ends["timeout"]["message"] == ends["silent"]["message"]
     assert ends["closed"]["message"].startswith("ConnectionClosedError")
 
@@ -176,3 +179,45 @@ def test_values_are_classified_without_running_their_code():
     classify = runpy.run_path(PLUGIN / "meridian_values.py")["classify"]
     for kind, values in expected.items():
         assert [classify(it, {"Throttled"}) for it in values] == [kind] * len(values)
+
+
+WITH_PACKAGES = """
+import asyncio, pytest
+from aiobotocore.config import AioConfig
+from aiobotocore.session import get_session
+
+async def read(how):
+    # The backoff of so many attempts takes minutes.
+    config = AioConfig(retries={"total_max_attempts": 25, "mode": "adaptive"})
+    async with get_session().create_client("kms", config=config) as kms:
+        await asyncio.wait_for(kms.describe_key(KeyId=how), 60)
+
+@pytest.mark.parametrize("how", ["throttled", "closed", "timeout"])
+def test_async(how):
+    asyncio.run(read(how))
+
+attempts = []
+
+@pytest.mark.flaky(reruns=1)
+def test_retried():
+    attempts.append(1)
+    assert len(attempts) == 2
+"""
+
+
+@pytest.mark.slow
+def test_aiobotocore_reruns_and_a_coverage_threshold(tmp_path):
+    path = [install.python_directory(Path(__file__).with_name("requirements-plugins.txt"))]
+    files = {"test_app.py": WITH_PACKAGES, "selection": "test_app.py::test_retried\n"}
+    calls, ends = run_pytest(tmp_path, files, "-k", "async", code=1, path=path)
+    assert {name: it["message"].split(":")[0] for name, it in ends.items()} == {
+        "async[throttled]": "ClientError",
+        "async[closed]": "ConnectionClosedError",
+        "async[timeout]": "ReadTimeoutError",
+    }
+    assert [it["function"] for it in calls["async[closed]"]["stack"]] == ["read", "test_async"]
+
+    options = ["-p", "rerunfailures", "-p", "pytest_cov", "--cov=.", "--cov-fail-under=100"]
+    selection = {"MERIDIAN_TEST_SELECTION": str(tmp_path / "selection")}
+    _, ends = run_pytest(tmp_path, files, *options, code=0, path=path, **selection)
+    assert ends["retried"]["outcome"] == "failed"

@@ -25,6 +25,7 @@ CARGO_TOOLS = {"cargo-nextest": "0.9.132", "cargo-deny": "0.19.0"}
 # The conda-forge packages of each program.
 CONDA = {
     **{name: [f"{name}={version}"] for name, version in CARGO_TOOLS.items()},
+    "gradle": ["gradle=9.3.1"],
     "grpcurl": ["grpcurl=1.9.3"],
     "node": ["nodejs=24.16.0"],
     "shellcheck": ["shellcheck=0.11.0"],
@@ -113,6 +114,17 @@ def python_packages(requirements: Path) -> None:
         # Most modules are never imported, and compiling them takes most of the time.
         _pip("install", "--no-compile", "--requirement", requirements)
         shutil.copy(requirements, stamp)
+
+
+def python_directory(requirements: Path) -> Path:
+    """Installs packages that conflict with the virtual environment's. Returns their directory."""
+    directory = TARGET / requirements.stem / "site-packages"
+    stamp = directory / requirements.name
+    if not _is_copy(stamp, requirements):
+        shutil.rmtree(directory, ignore_errors=True)
+        _pip("install", "--no-compile", "--target", directory, "--requirement", requirements)
+        shutil.copy(requirements, stamp)
+    return directory
 
 
 def node_packages(project: Path, name: str) -> Path:

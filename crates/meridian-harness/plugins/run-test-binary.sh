@@ -6,7 +6,8 @@ set -u
 binary=$1
 case $binary in
 *.test) runner=go ;;
-*/deps/*) runner=libtest ;;
+# Cargo's older layout, and its newer one.
+*/deps/* | */build/*/*/out/*) runner=libtest ;;
 *) exec "$@" ;;
 esac
 # nextest starts each test itself, and reads its output.
@@ -19,7 +20,13 @@ if [ "$runner" = go ]; then
     suite=$(pwd -P)
     suite=${suite#"$MERIDIAN_TEST_ROOT"/}
     [ "$suite" != "$MERIDIAN_TEST_ROOT" ] || suite=.
-    set -- -test.v=true "$@" -test.parallel=1
+    if LC_ALL=C grep -qF -e onsi/ginkgo/v2.RunSpecs "$binary"; then
+        # Ginkgo rejects -test.parallel, whose default is GOMAXPROCS, and shuffles its specs.
+        export GOMAXPROCS=1
+        set -- -test.v=true -ginkgo.seed=1 -ginkgo.no-color "$@"
+    else
+        set -- -test.v=true "$@" -test.parallel=1
+    fi
 else
     suite=${binary##*/}
     suite=${suite%-*}

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Compiles the plugin into classes/ beside this script, for Surefire's additional class path.
+# Compiles the plugin into classes/ beside this script, for the class path of the tests.
 # Arguments replace the default options of javac.
 set -eu
 cd "$(dirname "$0")"

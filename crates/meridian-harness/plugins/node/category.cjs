@@ -21,7 +21,7 @@ const connectionErrors = new WeakSet();
  */
 function categoryOf(error, testFile) {
   const names = [error.name, error.constructor?.name];
-  const isAssertion = names.some((it) => /AssertionError$/.test(it));
+  const isAssertion = names.some((it) => String(it).endsWith("AssertionError"));
   if (isAssertion || "matcherResult" in error || "showDiff" in error) return "assertion";
   // The runtime's own errors have no cause.
   if (PROGRAMMING_ERRORS.includes(error.name) && !error.cause) {

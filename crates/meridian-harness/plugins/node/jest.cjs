@@ -185,8 +185,7 @@ class TestFile {
    */
   outcomeOf(test) {
     if (test.errors.length === 0) return "passed";
-    const willRetry = test.invocations <= Number(this.sandbox[Symbol.for("RETRY_TIMES")]);
-    if (willRetry || this.blocked.has(test)) return "skipped";
+    if (this.blocked.has(test)) return "skipped";
     // Some errors have no event, such as that of `expect.assertions`.
     this.runOf(test)?.recordError([test.errors[0]].flat().find(Boolean), false, "body");
     return "failed";

@@ -21,6 +21,8 @@ function watchModules() {
     if (SDK_CLIENT.test(path)) require("./sdk.cjs").patchClient(module.exports);
     const jest = JEST_PACKAGE.exec(path);
     if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
+    const isMocha = parentTest === undefined && path.endsWith("/mocha/lib/mocha.js");
+    if (isMocha) require("./mocha.cjs").patchMocha(module.exports);
     return result;
   });
 }
@@ -49,7 +51,15 @@ function watchVitest() {
   }
 }
 
+/** A script of package.json may replace NODE_OPTIONS. bin/node adds the plugin again. */
+function wrapNodeCommand() {
+  const { PATH } = process.env;
+  const directory = `${__dirname}/bin`;
+  if (PATH && !PATH.split(":").includes(directory)) process.env.PATH = `${directory}:${PATH}`;
+}
+
 if (eventsFile) {
+  wrapNodeCommand();
   watchModules();
   if (parentTest === undefined) {
     watchNodeTest();

@@ -205,6 +205,12 @@ function skipBackoff(config) {
         calls.getStore()?.fault === undefined ? compute() : 0,
       );
     }
+    // In the adaptive mode, one throttle would slow down all later requests of the client.
+    if (strategy?.rateLimiter && isFirstSight(strategy.rateLimiter)) {
+      wrap(strategy.rateLimiter, "updateClientSendingRate", (update) => {
+        if (calls.getStore()?.fault === undefined) update();
+      });
+    }
     return strategy;
   });
 }

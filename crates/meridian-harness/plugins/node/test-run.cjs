@@ -5,6 +5,7 @@ const { AsyncLocalStorage, createHook } = require("node:async_hooks");
 const { categorize } = require("./category.cjs");
 const { writeEvent } = require("./events.cjs");
 const { describeFailure } = require("./failure.cjs");
+const { wrap } = require("./patch.cjs");
 
 /** @typedef {"setup" | "body" | "teardown"} Phase */
 /** @typedef {{run: TestRun, callbackName?: string}} Context */
@@ -15,6 +16,8 @@ const contexts = new AsyncLocalStorage();
 const running = new Set();
 /** @type {Set<{env: NodeJS.ProcessEnv}>} jest adds the `process` of its sandbox. */
 const processes = new Set([process]);
+/** @type {WeakMap<object, TestRun>} For an error that nothing handled, the test that caused it. */
+const unhandledErrors = new WeakMap();
 // Concurrent tests share the environment, so it has to follow the one whose code runs.
 const exportOnEveryCallback = createHook({ before: exportTestId });
 
@@ -28,6 +31,9 @@ class TestRun {
   failure;
   /** @type {Set<string>} The codes and messages of its requests that failed. */
   errorTexts = new Set();
+  hasFailed = false;
+  /** Whether the runner has blamed it for the unhandled error of another test. */
+  isInterrupted = false;
   hasEnded = false;
 
   /**
@@ -73,11 +79,19 @@ class TestRun {
    * @param {Phase} [phase]
    */
   recordError(error, timedOut, phase = this.phase ?? "setup") {
-    if (this.failure) return;
+    this.isInterrupted ||= (unhandledErrors.get(Object(error)) ?? this) !== this;
+    if (this.failure || this.isInterrupted) return;
     const kind = timedOut
       ? { category: "deadline" }
       : categorize(error, this.node.file, [...this.errorTexts]);
     this.failure = { phase, ...describeFailure(error), timed_out: timedOut, ...kind };
+  }
+
+  /** Makes the recorded error final, even if the runner retries the test or has let it pass. */
+  fail() {
+    if (this.hasFailed || !this.failure) return;
+    this.hasFailed = true;
+    if (this.hasEnded) this.writeEnd("failed");
   }
 
   /** @param {"passed" | "failed" | "skipped"} outcome */
@@ -87,10 +101,49 @@ class TestRun {
     this.hasEnded = true;
     running.delete(this);
     onRunningChanged();
+    if (this.hasFailed) this.writeEnd("failed");
+    else this.writeEnd(this.isInterrupted && !this.failure ? "skipped" : outcome);
+  }
+
+  /** @param {string} outcome */
+  writeEnd(outcome) {
     const failure = outcome === "failed" ? this.failure : undefined;
     writeEvent({ event: "end", test: this.node.id, outcome, ...failure });
   }
 }
+
+/**
+ * Runners blame the test that happens to run, or none. Only a test with a failed request is
+ * failed here, since a suite may tolerate unhandled errors that have nothing to do with KMS.
+ * @param {unknown} error
+ * @param {boolean} isRejection
+ */
+function failCausingTest(error, isRejection) {
+  const run = [contexts.getStore()?.run, currentContext()?.run].find((it) => it?.errorTexts.size);
+  if (!run || unhandledErrors.has(Object(error))) return;
+  unhandledErrors.set(Object(error), run);
+  if (!run.failure) {
+    const kind = categorize(error, run.node.file, [...run.errorTexts]);
+    const { message, details } = describeFailure(error);
+    run.failure = {
+      phase: run.shared ? run.phase : "body",
+      message: `${isRejection ? "Unhandled rejection" : "Uncaught exception"}: ${message}`,
+      details,
+      timed_out: false,
+      // In production it ends the process, unless it is from a callback of the test itself.
+      ...(kind.category === "assertion" ? kind : { category: "crash" }),
+    };
+  }
+  run.fail();
+}
+
+// A listener for rejections would keep them from ending the process.
+wrap(process, "emit", (emit, _, [name, error]) => {
+  if (name === "unhandledRejection") failCausingTest(error, true);
+  if (name === "uncaughtExceptionMonitor") failCausingTest(error, false);
+  if (name === "exit") for (const run of running) if (run.hasFailed) run.end("failed");
+  return emit();
+});
 
 function onRunningChanged() {
   if (running.size > 1) exportOnEveryCallback.enable();

@@ -158,8 +158,8 @@ function reportTests(runner, { getFn }) {
     runs.get(test)?.enter("setup");
   });
   wrap(runner, "onBeforeTryTask", (proceed, _, [test, attempt]) => {
-    const run = runs.get(test);
-    if (run && attempt?.retry > 0) run.failure = undefined;
+    // The fault is used up, so the retry proves nothing.
+    if (attempt?.retry > 0 && !test.fails) runs.get(test)?.fail();
     return proceed();
   });
   const hasOwnWayToRun = Boolean(runner.runTask);

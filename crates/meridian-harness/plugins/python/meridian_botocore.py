@@ -75,7 +75,7 @@ def after_attempt(invocation: str, request: Any, response: Any, error: Any) -> t
 
 
 def read_timeout(url: str) -> Any:
-    from botocore.exceptions import ReadTimeoutError
+    from botocore.exceptions import ReadTimeoutError  # type: ignore[import-untyped]
 
     cause = socket.timeout("timed out")  # noqa: UP041  It is TimeoutError only from Python 3.10.
     error = ReadTimeoutError(endpoint_url=url, error=cause)
@@ -121,3 +121,14 @@ def patch_async_endpoint(module: Any) -> None:
     if hasattr(module, "AnyioEndpoint"):
         sleep = module.AnyioEndpoint._sleep
         module.AnyioEndpoint._sleep = lambda self, it: sleep(self, 0 if skips_backoff.get() else it)
+
+
+def patch_rate_limiter(module: Any) -> None:
+    """In the adaptive mode, one throttle would slow down all later requests of the client."""
+    limiter = getattr(module, "AsyncClientRateLimiter", None) or module.ClientRateLimiter
+    update = limiter.on_receiving_response
+
+    def on_receiving_response(self: Any, **event: Any) -> Any:
+        return None if skips_backoff.get() else update(self, **event)
+
+    limiter.on_receiving_response = on_receiving_response

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import os
 import threading
 from collections.abc import Generator, Iterator
@@ -28,6 +30,8 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(Selector(tests), "meridian-selector")
         if hasattr(pytest, "version_tuple"):
             config.pluginmanager.register(FileSelector(config, tests), "meridian-file-selector")
+        if hasattr(gc, "freeze"):
+            config.pluginmanager.register(HeapFreezer(), "meridian-heap-freezer")
         # A run has faults for many tests, so one failure must not end it.
         config.option.maxfail = 0
         # A few tests cannot reach the coverage that is demanded of all.
@@ -65,6 +69,23 @@ class FileSelector:
         return None if is_needed else True
 
 
+class HeapFreezer:
+    """Keeps the garbage collector from scanning all modules again and again in a short run."""
+
+    def __init__(self) -> None:
+        # The finalizers of global variables must still run.
+        atexit.register(gc.unfreeze)
+
+    def pytest_collection_finish(self) -> None:
+        gc.freeze()
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_sessionfinish(self) -> None:
+        # pytest is about to collect several times, to find errors in finalizers.
+        gc.collect()
+        gc.freeze()
+
+
 class Reporter:
     def __init__(self) -> None:
         self.result: dict[str, object] = {}
@@ -82,9 +103,10 @@ class Reporter:
         events.test_files.add(os.path.realpath(getattr(item, "path", None) or item.fspath))
         self.result = {"outcome": "passed"}
         yield
+        if (returned := returns.take()) and self.result["outcome"] == "passed":
+            self.result["returned"] = returned
         events.write("end", test=test, **self.result)
         events.current_test, events.scope = None, {}
-        returns.take()
         os.environ.pop("MERIDIAN_TEST_ID", None)
 
     @pytest.hookimpl(hookwrapper=True)

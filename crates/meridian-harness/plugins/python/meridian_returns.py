@@ -52,7 +52,7 @@ def request_failed(error_texts: list[str | None], is_injected: bool) -> None:
         return
     texts = call.error_texts if call else set()
     texts.update(filter(None, error_texts))
-    if call and call.is_injected and not is_injected:
+    if call and not is_injected and (call.is_injected or events.scope.get("phase") == "teardown"):
         return
     # The innermost frames may be the test's too, if it gives the application a wrapped client.
     stack = itertools.dropwhile(lambda it: it.in_test, project_frames())

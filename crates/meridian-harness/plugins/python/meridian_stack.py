@@ -6,6 +6,7 @@ import functools
 import os
 import sys
 import threading
+from collections.abc import Hashable
 from types import FrameType
 from typing import NamedTuple, NewType
 from weakref import WeakKeyDictionary
@@ -72,7 +73,7 @@ origins: WeakKeyDictionary[object, Origin] = WeakKeyDictionary()
 
 
 def started_by(worker: object) -> list[Frame]:
-    origin = origins.get(worker) if worker is not None and type(worker).__hash__ else None
+    origin = origins.get(worker) if worker is not None and isinstance(worker, Hashable) else None
     # A server that a fixture or an earlier test has started now works for other callers.
     return origin.frames if origin and origin.scope is events.scope else []
 

@@ -19,9 +19,11 @@ IS_TRACED = "MERIDIAN_TEST_EVENTS" in os.environ
 # For a module, the plugin and its function that patches it.
 PATCHES = {
     "aiobotocore.endpoint": ("meridian_botocore", "patch_async_endpoint"),
+    "aiobotocore.retries.adaptive": ("meridian_botocore", "patch_rate_limiter"),
     "asyncio.base_events": ("meridian_concurrency", "patch_event_loop"),
     "botocore.client": ("meridian_botocore", "patch_client"),
     "botocore.endpoint": ("meridian_botocore", "patch_endpoint"),
+    "botocore.retries.adaptive": ("meridian_botocore", "patch_rate_limiter"),
     "concurrent.futures.thread": ("meridian_concurrency", "patch_thread_pool"),
     "grpc._channel": ("meridian_grpc", "announce_requests"),
     "grpc.aio._channel": ("meridian_grpc", "announce_requests"),

@@ -18,6 +18,9 @@ use crate::app::env_var::env_var;
 use crate::app::launchers::scan::Invocation;
 use crate::app::project_file;
 
+/// The variable with the path of the plugin for Gradle, in a run that has plugins.
+pub(crate) const GRADLE_INIT_SCRIPT: &str = "MERIDIAN_GRADLE_INIT_SCRIPT";
+
 /// The launchers that a command runs, as far as its words and the project's scripts show.
 pub struct Launchers(Vec<Invocation>);
 
@@ -42,7 +45,8 @@ impl Launchers {
         command: &[OsString],
         env: &mut AppEnv,
     ) -> anyhow::Result<PreparedCommand> {
-        let names: Vec<String> = env.set.keys().cloned().collect();
+        // Each launcher makes its own PATH.
+        let names: Vec<String> = env.set.keys().filter(|it| *it != "PATH").cloned().collect();
         tox::pass_through(&names, self.named("tox"), env);
         env.insert("TURBO_ENV_MODE", "loose");
         // A cached result says nothing about this run's faults.
@@ -59,6 +63,11 @@ impl Launchers {
         let mut words = command.to_vec();
         if self.0.first().is_some_and(is_direct_bazel) {
             words.insert(1, format!("--bazelrc={bazelrc}").into());
+        }
+        if let Some(script) = env.set.get(GRADLE_INIT_SCRIPT)
+            && let Some(index) = words.iter().position(|it| self.is_gradle(Path::new(it)))
+        {
+            words.insert(index + 1, format!("--init-script={script}").into());
         }
         Ok(PreparedCommand {
             words,
@@ -104,6 +113,13 @@ impl Launchers {
         self.0
             .iter()
             .any(|it| it.program.starts_with("ansible") || it.program == "molecule")
+    }
+
+    /// Whether this word of the command starts Gradle, and is not a target of make, for example.
+    fn is_gradle(&self, word: &Path) -> bool {
+        ["gradle", "gradlew"]
+            .into_iter()
+            .any(|name| word.ends_with(name) && self.named(name).any(|it| it.file.is_none()))
     }
 
     fn named(&self, program: &str) -> impl Iterator<Item = &Invocation> {

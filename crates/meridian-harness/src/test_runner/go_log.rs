@@ -18,8 +18,27 @@ pub(super) struct GoLog {
 
 impl GoLog {
     pub fn read_line(&mut self, line: &str, events: &mut Vec<TestEvent>) {
+        let (output, status) = line.split_at(self.start_of_status(line).unwrap_or(0));
+        self.read_part(output, events);
+        self.read_part(status, events);
+    }
+
+    /// Go prints a test's status right after output that has no final line break.
+    fn start_of_status(&self, line: &str) -> Option<usize> {
+        let start = line.rfind("--- ").max(line.rfind("=== "))?;
+        let words: Vec<&str> = line[start..].split_whitespace().collect();
+        let is_status = match words[..] {
+            ["===", "RUN", _] => self.running.is_none(),
+            ["===", "CONT", _] => true,
+            ["---", "PASS:" | "SKIP:" | "FAIL:", name, _] => self.running == Some(self.id(name)),
+            _ => false,
+        };
+        is_status.then_some(start)
+    }
+
+    fn read_part(&mut self, line: &str, events: &mut Vec<TestEvent>) {
         // With `go test -json`, the binary marks its own lines.
-        let line = line.trim_start_matches('\x16');
+        let line = line.trim_matches('\x16');
         let words: Vec<&str> = line.split_whitespace().take(3).collect();
         match words[..] {
             _ if line.starts_with(SUITE_BEGINS) => self.suite = line[SUITE_BEGINS.len()..].into(),
@@ -77,8 +96,15 @@ impl GoLog {
             let error = error.split("\tTest:").next()?;
             Some(error.split_whitespace().collect::<Vec<_>>().join(" "))
         };
-        let testify = testify();
-        let message = panic.or(testify.as_deref()).or_else(logged);
+        // Ginkgo prints it between a label and the position, after the spec's timeline.
+        let ginkgo = || {
+            let (report, _) = output.split_once("\n  In [")?;
+            let (_, error) = report.rsplit_once("\n  [")?;
+            let (_, error) = error.split_once("] ")?;
+            Some(error.split_whitespace().collect::<Vec<_>>().join(" "))
+        };
+        let assertion = testify().or_else(ginkgo);
+        let message = panic.or(assertion.as_deref()).or_else(logged);
         events.push(TestEvent::end(&test, Outcome::Failed, &output, message));
     }
 }

@@ -10,6 +10,7 @@ use tempfile::TempDir;
 
 use crate::app::env::AppEnv;
 use crate::app::env_var::env_var;
+use crate::app::launchers::GRADLE_INIT_SCRIPT;
 
 macro_rules! embed {
     ($($path:literal,)*) => {
@@ -19,6 +20,7 @@ macro_rules! embed {
 
 const FILES: &[(&str, &str)] = embed![
     "java/build.sh",
+    "java/init.gradle",
     "java/src/CallInterceptor.java",
     "java/src/Classes.java",
     "java/src/Events.java",
@@ -33,10 +35,12 @@ const FILES: &[(&str, &str)] = embed![
     "java/src/TestReport.java",
     "java/src/TestRun.java",
     "java/stubs.txt",
+    "node/bin/node",
     "node/category.cjs",
     "node/events.cjs",
     "node/failure.cjs",
     "node/jest.cjs",
+    "node/mocha.cjs",
     "node/node-test.cjs",
     "node/patch.cjs",
     "node/preload.cjs",
@@ -66,28 +70,32 @@ const PYTHON_FILES: &[(&str, &str)] = embed![
     "python/sitecustomize.py",
 ];
 
+const JAVA_BUILD_FILES: [&str; 4] = ["pom.xml", "build.gradle", "build.gradle.kts", "gradlew"];
+
 /// The targets for which Cargo is told to use the wrapper, after their architecture.
 const CARGO_TARGETS: [&str; 3] = ["UNKNOWN_LINUX_GNU", "UNKNOWN_LINUX_MUSL", "APPLE_DARWIN"];
 
 /// The plugins of the test runners, except for Python. Several runs can share them.
 pub struct Plugins {
     root: PathBuf,
+    /// What `go env -w` has stored, which the variable would replace.
+    stored_go_flags: Option<String>,
     _directory: TempDir,
 }
 
 impl Plugins {
-    /// Writes them out. The one for JUnit is compiled only if the command may run Maven.
+    /// Writes them out. The one for JUnit is compiled only for Maven and Gradle.
     ///
     /// # Errors
     /// A file cannot be written.
     pub async fn install(command: &[OsString]) -> anyhow::Result<Plugins> {
         let (directory, root) = write_files(FILES)?;
-        let wrapper = root.join("run-test-binary.sh");
-        std::fs::set_permissions(wrapper, Permissions::from_mode(0o700))?;
-        let names_maven = command
-            .iter()
-            .any(|it| it.to_string_lossy().contains("mvn"));
-        if names_maven || Path::new("pom.xml").exists() {
+        for script in ["run-test-binary.sh", "node/bin/node"] {
+            std::fs::set_permissions(root.join(script), Permissions::from_mode(0o700))?;
+        }
+        let mut words = command.iter().map(|it| it.to_string_lossy());
+        let builds_java = words.any(|it| it.contains("mvn") || it.contains("gradle"));
+        if builds_java || JAVA_BUILD_FILES.iter().any(|it| Path::new(it).exists()) {
             let mut build = tokio::process::Command::new("sh");
             build.arg(root.join("java/build.sh"));
             let output = build.kill_on_drop(true).output().await?;
@@ -98,6 +106,7 @@ impl Plugins {
         }
         Ok(Plugins {
             root,
+            stored_go_flags: stored_go_flags().await,
             _directory: directory,
         })
     }
@@ -107,6 +116,10 @@ impl Plugins {
         let text = |name: &str| path(name).to_string_lossy().into_owned();
         let preload = serde_json::Value::from(text("node/preload.cjs"));
         env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
+        if Path::new("package.json").exists() {
+            env.prepend("PATH", ":", &text("node/bin"));
+        }
+        env.insert(GRADLE_INIT_SCRIPT, &text("java/init.gradle"));
         if path("java/classes").exists() {
             let option = format!("-Dmaven.test.additionalClasspath={}", text("java/classes"));
             env.prepend("MAVEN_OPTS", " ", &option);
@@ -115,6 +128,9 @@ impl Plugins {
         let wrapper = text("run-test-binary.sh");
         if wrapper.contains(char::is_whitespace) {
             return;
+        }
+        if let Some(flags) = &self.stored_go_flags {
+            env.prepend("GOFLAGS", " ", flags);
         }
         env.prepend("GOFLAGS", " ", &format!("-exec={wrapper} -count=1"));
         for target in CARGO_TARGETS {
@@ -125,6 +141,18 @@ impl Plugins {
             }
         }
     }
+}
+
+async fn stored_go_flags() -> Option<String> {
+    if env_var(&["GOFLAGS"]).is_some() {
+        return None;
+    }
+    let mut go = tokio::process::Command::new("go");
+    // Otherwise it may download the version that go.mod asks for.
+    go.args(["env", "GOFLAGS"]).env("GOTOOLCHAIN", "local");
+    let output = go.kill_on_drop(true).output().await.ok()?;
+    let flags = String::from_utf8(output.stdout).ok()?;
+    output.status.success().then(|| flags.trim().to_owned())
 }
 
 /// Makes Python load its plugins, as long as the returned directory exists. Every run needs them,

@@ -1,9 +1,9 @@
 // An application for failing_kms.py, where the key ID says how a request fails.
 const { DescribeKeyCommand, KMSClient } = require("@aws-sdk/client-kms");
 
-function connect(requestHandler, maxAttempts = 3) {
+function connect(requestHandler, maxAttempts = 3, retryMode = "standard") {
   const endpoint = process.env.FAILING_KMS;
-  return new KMSClient({ region: "us-east-1", endpoint, maxAttempts, requestHandler });
+  return new KMSClient({ region: "us-east-1", endpoint, maxAttempts, requestHandler, retryMode });
 }
 
 async function read(KeyId, client = connect({ socketTimeout: 0 }), options = undefined) {

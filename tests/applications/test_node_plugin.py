@@ -401,7 +401,8 @@ def test_a_script_skips_its_backoff_after_a_test_fault(tmp_path):
 def test_a_hunt_names_the_test_and_the_line(tmp_path, runner):
     project = hunting.Project.copy("node", tmp_path)
     (project.directory / "node_modules").symlink_to(modules_for(runner))
-    hunt = project.hunt("--only", "late-reads", "--", program("npm"), "run", runner, code=1)
+    command = (program("npm"), "run", runner, "--", *LONG_TIMEOUTS.get(runner, ()))
+    hunt = project.hunt("--only", "late-reads", "--", *command, code=1)
     [finding] = hunt["findings"]
     assert finding["test"].startswith(f"{runner}/app.test.")
     assert (finding["location"]["file"], finding["location"]["line"]) == ("app.cjs", 21)
@@ -420,3 +421,17 @@ def test_a_script_that_replaces_node_options_keeps_the_plugin(tmp_path, launcher
     [finding] = project.hunt("--only", "late-reads", "--", *command, code=1)["findings"]
     assert finding["test"].endswith("adds a tenant")
     assert (project.directory / "loaded").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("script", ["npm run mocha", "NODE_OPTIONS= npm run node-test"])
+def test_a_finding_from_before_the_runner_had_a_plugin_repeats(tmp_path, script):
+    project = hunting.Project.copy("node", tmp_path)
+    (project.directory / "node_modules").symlink_to(modules_for("mocha"))
+    refuse = {"refuse": {"code": "ThrottlingException", "attempts": 5}}
+    fault = {"region": US, "operation": "Decrypt", "effect": refuse}
+    scenario = {"version": 3, "name": "throttled", "test_faults": [fault]}
+    (project.directory / "throttled.json").write_text(json.dumps(scenario))
+    (project.directory / ".mocharc.json").write_text('{"timeout": 120000}')
+    line = f"meridian test --scenario throttled.json -- sh -c '{script}'"
+    assert "Rate exceeded" in project.repeat({"again": line}, code=None).stdout

@@ -6,8 +6,12 @@ set -u
 binary=$1
 case $binary in
 *.test) runner=go ;;
-# Cargo's older layout, and its newer one.
-*/deps/* | */build/*/*/out/*) runner=libtest ;;
+*/deps/*) runner=libtest ;;
+*/build/*/*/out/*)
+    # Cargo's newer layout.
+    [ -z "${MERIDIAN_TEST_VERSION_3-}" ] || exec "$@"
+    runner=libtest
+    ;;
 *) exec "$@" ;;
 esac
 # nextest starts each test itself, and reads its output.

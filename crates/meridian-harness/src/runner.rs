@@ -190,7 +190,10 @@ impl Runner<'_> {
         let scenario = &self.plan.scenario;
         let plugins = match &self.plan.app.plugins {
             Some(given) => given.clone(),
-            None if scenario.names_tests() => Arc::new(Plugins::install(&self.plan.command).await?),
+            None if scenario.names_tests() => {
+                let plugins = Plugins::install(&self.plan.command).await?;
+                Arc::new(plugins.for_scenario(scenario))
+            }
             None => return Ok(None),
         };
         let files = RunnerFiles::create(directory, &scenario.tests)?;

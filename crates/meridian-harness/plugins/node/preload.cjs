@@ -7,7 +7,7 @@
 const { AsyncResource } = require("node:async_hooks");
 const Module = require("node:module");
 const { onAssignment, wrap } = require("./patch.cjs");
-const { eventsFile, parentTest, selectionFile } = require("./settings.cjs");
+const { eventsFile, isVersion3, parentTest, selectionFile } = require("./settings.cjs");
 
 const SDK_CLIENT =
   /\/@(smithy|aws-sdk)\/(smithy-client\/dist-cjs|core\/dist-cjs\/submodules\/client)\/index\.js$/;
@@ -22,7 +22,7 @@ function watchModules() {
     const jest = JEST_PACKAGE.exec(path);
     if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
     const isMocha = parentTest === undefined && path.endsWith("/mocha/lib/mocha.js");
-    if (isMocha) require("./mocha.cjs").patchMocha(module.exports);
+    if (isMocha && !isVersion3) require("./mocha.cjs").patchMocha(module.exports);
     return result;
   });
 }
@@ -59,7 +59,7 @@ function wrapNodeCommand() {
 }
 
 if (eventsFile) {
-  wrapNodeCommand();
+  if (!isVersion3) wrapNodeCommand();
   watchModules();
   if (parentTest === undefined) {
     watchNodeTest();

@@ -7,5 +7,6 @@ module.exports = {
   root: process.env.MERIDIAN_TEST_ROOT,
   /** The test that started this process. It is empty if that is one of several. */
   parentTest: process.env.MERIDIAN_TEST_ID,
+  isVersion3: Boolean(process.env.MERIDIAN_TEST_VERSION_3),
   realSetTimeout: setTimeout,
 };

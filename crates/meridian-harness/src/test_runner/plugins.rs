@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use meridian_scenario::Scenario;
 use tempfile::TempDir;
 
 use crate::app::env::AppEnv;
@@ -80,6 +81,7 @@ pub struct Plugins {
     root: PathBuf,
     /// What `go env -w` has stored, which the variable would replace.
     stored_go_flags: Option<String>,
+    is_version_3: bool,
     _directory: TempDir,
 }
 
@@ -107,16 +109,29 @@ impl Plugins {
         Ok(Plugins {
             root,
             stored_go_flags: stored_go_flags().await,
+            is_version_3: false,
             _directory: directory,
         })
     }
 
+    /// A finding of version 3 names no test if its runner had no plugin then. Its faults apply only
+    /// while that runner still counts as one test.
+    pub(crate) fn for_scenario(mut self, scenario: &Scenario) -> Plugins {
+        self.is_version_3 = scenario.version == 3
+            && scenario.tests.is_empty()
+            && scenario.test_faults.iter().all(|it| it.test.is_none());
+        self
+    }
+
     pub(crate) fn add_to(&self, env: &mut AppEnv) {
+        if self.is_version_3 {
+            env.insert("MERIDIAN_TEST_VERSION_3", "1");
+        }
         let path = |name: &str| self.root.join(name);
         let text = |name: &str| path(name).to_string_lossy().into_owned();
         let preload = serde_json::Value::from(text("node/preload.cjs"));
         env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
-        if Path::new("package.json").exists() {
+        if !self.is_version_3 && Path::new("package.json").exists() {
             env.prepend("PATH", ":", &text("node/bin"));
         }
         env.insert(GRADLE_INIT_SCRIPT, &text("java/init.gradle"));

@@ -1,12 +1,15 @@
 //! The findings of a hunt as SARIF 2.1.0, which code scanning services show at their lines.
 
+mod repository;
+
 use std::collections::BTreeMap;
 
-use meridian_escape::url_path;
 use serde_json::{Value, json};
 
 use super::Report;
 use crate::finding::Finding;
+
+const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 
 impl Report {
     pub fn sarif(&self) -> Value {
@@ -15,12 +18,20 @@ impl Report {
             let name = it.rule.name();
             (
                 name,
-                json!({"id": name, "shortDescription": {"text": it.advice}, "help": {"text": help}}),
+                json!({
+                    "id": name,
+                    "shortDescription": {"text": it.advice},
+                    "fullDescription": {"text": help},
+                    "help": {"text": help},
+                }),
             )
         };
-        let rules: BTreeMap<&str, Value> = self.findings.iter().map(rule).collect();
+        // GitHub ignores `suppressions`, and would open an alert for an accepted finding.
+        let findings = self.findings.iter().filter(|it| !it.accepted);
+        let rules: BTreeMap<&str, Value> = findings.clone().map(rule).collect();
         let (verdict, extent) = self.summary();
         json!({
+            "$schema": SCHEMA,
             "version": "2.1.0",
             "runs": [{
                 "tool": {"driver": {
@@ -32,7 +43,7 @@ impl Report {
                     "executionSuccessful": true,
                     "toolExecutionNotifications": [{"level": "note", "message": {"text": format!("{verdict}: {extent}")}}],
                 }],
-                "results": self.findings.iter().map(result).collect::<Vec<_>>(),
+                "results": findings.map(result).collect::<Vec<_>>(),
             }],
         })
     }
@@ -43,26 +54,25 @@ fn result(finding: &Finding) -> Value {
         .details()
         .into_iter()
         .map(|(label, text)| format!("\n{label}: {text}"));
-    // GitHub drops a result without a location, so the scenario stands in for an unknown line.
+    // GitHub drops a result without a location, so the scenario is the last resort.
     let (file, line) = match &finding.location {
-        Some(it) => (it.file.clone(), it.line.max(1)),
-        None => (finding.scenario.display().to_string(), 1),
+        Some(it) => (it.file.clone().into(), it.line.max(1)),
+        None => finding
+            .test
+            .as_deref()
+            .and_then(repository::test_definition)
+            .unwrap_or_else(|| (finding.scenario.clone(), 1)),
     };
-    let scheme = if file.starts_with('/') { "file://" } else { "" };
-    let mut result = json!({
+    json!({
         "ruleId": finding.rule.name(),
         "level": finding.severity,
         "message": {"text": plain_text(&(finding.title() + &details.collect::<String>()))},
         "locations": [{"physicalLocation": {
-            "artifactLocation": {"uri": format!("{scheme}{}", url_path(&file))},
+            "artifactLocation": {"uri": repository::uri(&file)},
             "region": {"startLine": line},
         }}],
         "partialFingerprints": {"meridianFinding/v1": finding.id},
-    });
-    if finding.accepted {
-        result["suppressions"] = json!([{"kind": "external", "justification": "in the baseline"}]);
-    }
-    result
+    })
 }
 
 /// In a SARIF message, `[text](target)` is a link unless its brackets are escaped.

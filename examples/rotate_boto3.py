@@ -153,30 +153,35 @@ class ImportedKeys:
 
     def material_state(self, region: str, key: str, material_id: str) -> str | None:
         # Without IncludeKeyMaterial, the list has only finished rotations.
-        listed = self.call(
-            region, "list_key_rotations", KeyId=key, IncludeKeyMaterial="ALL_KEY_MATERIAL"
+        listed = self.paginate(
+            region,
+            "list_key_rotations",
+            "Rotations",
+            KeyId=key,
+            IncludeKeyMaterial="ALL_KEY_MATERIAL",
         )
-        states = {it["KeyMaterialId"]: it["KeyMaterialState"] for it in listed["Rotations"]}
+        states = {it["KeyMaterialId"]: it["KeyMaterialState"] for it in listed}
         return states.get(material_id)
 
     def find(self, description: str) -> str | None:
         """Searches repeatedly, because ListKeys may not show a new key at once."""
         checked: set[str] = set()
         for _ in range(SEARCHES):
-            for key in set(self.list_keys()) - checked:
+            listed = self.paginate(self.primary, "list_keys", "Keys")
+            for key in {it["KeyId"] for it in listed} - checked:
                 if self.describe(self.primary, key)["Description"] == description:
                     return key
                 checked.add(key)
             time.sleep(0.5)
         return None
 
-    def list_keys(self) -> Iterator[str]:
-        page = self.call(self.primary, "list_keys")
+    def paginate(self, region: str, operation: str, member: str, **request: Any) -> Iterator[Any]:
+        page = self.call(region, operation, **request)
         while True:
-            yield from (it["KeyId"] for it in page["Keys"])
+            yield from page[member]
             if not page["Truncated"]:
                 return
-            page = self.call(self.primary, "list_keys", Marker=page["NextMarker"])
+            page = self.call(region, operation, Marker=page["NextMarker"], **request)
 
     def call(
         self, region: str, operation: str, retry_on: Collection[str] = NOT_YET, **request: Any

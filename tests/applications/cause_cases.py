@@ -67,6 +67,12 @@ def lost_response(cluster):
     cluster.kms(EU).create_key()
 
 
+@case("injected_fault", "The connection was closed, and the request had no effect")
+def disconnected(cluster):
+    yield {"calls": {"region": EU, "operation": "CreateKey"}, "disconnect": {}}
+    cluster.kms(EU).create_key()
+
+
 @case("material_not_replicated", f"{EU} had not yet heard of this key material", "ALL_KEY_MATERIAL")
 def early_import(cluster):
     keys, material = KeySet(cluster, US, EU), new_material()

@@ -21,6 +21,7 @@ HOUR = {"by_ms": 3_600_000}
 CALLS, REGION, KEYS = {"calls": {"region": EU}}, {"region": EU}, {"keys": {"region": EU}}
 LINK = {"link": {"from": US, "to": EU, "both_directions": True}}
 OK, CLOSED, TIMEOUT = "ok", "connection closed", "client timeout"
+TRUNCATED = "truncated"
 NOT_FOUND, INVALID_STATE = "NotFoundException", "KMSInvalidStateException"
 # For requests that a fault keeps from ever getting a response.
 SHORT_S = 1
@@ -37,14 +38,14 @@ class Http:
 
     def __call__(self, region, operation, **fields):
         try:
-            getattr(self.clients[region], xform_name(operation))(**fields)
+            response = getattr(self.clients[region], xform_name(operation))(**fields)
         except ClientError as error:
             return error.response["Error"]["Code"]
         except ConnectionClosedError:
             return CLOSED
         except ReadTimeoutError:
             return TIMEOUT
-        return OK
+        return TRUNCATED if response.get("Truncated") else OK
 
 
 @dataclass
@@ -60,10 +61,10 @@ class Grpc:
         }
         with closing(GrpcClient(self.cluster.address)) as client:
             try:
-                client.call(region, operation, timeout=self.timeout, **fields)
+                response = client.call(region, operation, timeout=self.timeout, **fields)
             except grpc.RpcError as error:
                 return aws_code(error) or without_code[error.code()]
-        return OK
+        return TRUNCATED if getattr(response, "truncated", False) else OK
 
 
 # A probe prepares a key, yields it while the fault is injected, and then yields what it has seen.
@@ -83,6 +84,11 @@ def disable(cluster, call):
 def write(cluster, call):
     yield None
     yield call(EU, "CreateKey")
+
+
+def list_keys(cluster, call):
+    yield cluster.kms(EU).create_key()["KeyMetadata"]["KeyId"]
+    yield call(EU, "ListKeys")
 
 
 def replicate(cluster, call):
@@ -141,6 +147,8 @@ REQUEST_CASES = [
     ("refuse", {"code": "SlowDown", "status_code": 503}, DISABLING, disable, ("SlowDown", OK)),
     ("lose", {}, DISABLING, disable, ("DependencyTimeoutException", DISABLED)),
     ("reset", {}, DISABLING, disable, (CLOSED, DISABLED)),
+    ("disconnect", {}, DISABLING, disable, (CLOSED, OK)),
+    ("short_pages", {}, CALLS, list_keys, TRUNCATED),
 ]
 OTHER_CASES = [
     ("delay", HOUR, CALLS, write, TIMEOUT),

@@ -1,10 +1,11 @@
 //! The format of scenario files: every part of version 1 is read as ever, and
 //! the published schema and the reference pages are those of the types.
-//! `UPDATE=1` writes the files anew.
+//! `UPDATE=1` writes the schema and the pages anew, but never a golden file.
 
 use std::path::{Path, PathBuf};
 
 mod reference;
+mod released;
 
 fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
@@ -28,10 +29,8 @@ fn scenarios_are_read_as_ever() {
         let yaml = text(&format!("tests/golden/{name}.yaml"));
         let scenario = meridian_scenario::read(&yaml);
         let scenario = scenario.unwrap_or_else(|mistakes| panic!("{name}: {mistakes:#?}"));
-        assert_file(
-            &format!("tests/golden/{name}.txt"),
-            &format!("{scenario:#?}\n"),
-        );
+        let golden = released::lines(&text(&format!("tests/golden/{name}.txt")));
+        assert_eq!(released::lines(&released::dump(scenario)), golden, "{name}");
     }
 }
 

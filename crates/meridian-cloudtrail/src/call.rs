@@ -8,8 +8,10 @@ pub(crate) enum Action {
     Call(Operation),
     /// KMS deletes a key whose waiting period has ended.
     DeleteKey,
-    /// KMS rotates a key automatically.
+    /// KMS rotates a key, automatically or for a request that is not in the trail.
     RotateKey,
+    /// A rotation that an earlier record has begun is complete.
+    EndRotation,
 }
 
 impl Action {
@@ -17,7 +19,7 @@ impl Action {
         match self {
             Action::Call(operation) => operation.name(),
             Action::DeleteKey => "DeleteKey",
-            Action::RotateKey => "RotateKey",
+            Action::RotateKey | Action::EndRotation => "RotateKey",
         }
     }
 
@@ -43,6 +45,10 @@ impl Action {
             GenerateRandom,
             DescribeCustomKeyStores,
         ])
+    }
+
+    pub(crate) fn rotates(self) -> bool {
+        self == Action::RotateKey || self.is(Operation::RotateKeyOnDemand)
     }
 
     pub(crate) fn has_target(self) -> bool {
@@ -72,7 +78,8 @@ impl Action {
     /// Whether it depends on what the other regions of a multi-Region key have done.
     pub(crate) fn is_shared(self) -> bool {
         match self {
-            Action::Call(Operation::ReplicateKey | Operation::GetParametersForImport) => false,
+            Action::Call(Operation::ReplicateKey | Operation::GetParametersForImport)
+            | Action::EndRotation => false,
             Action::Call(Operation::ScheduleKeyDeletion)
             | Action::DeleteKey
             | Action::RotateKey => true,
@@ -90,7 +97,10 @@ impl Action {
             DisableKey,
             CancelKeyDeletion,
         ];
-        self.is_shared() || self.is_about_alias() || self.is_any(&regional)
+        self == Action::EndRotation
+            || self.is_shared()
+            || self.is_about_alias()
+            || self.is_any(&regional)
     }
 }
 
@@ -111,6 +121,8 @@ pub(crate) struct Call {
     pub(crate) is_new: Option<bool>,
     /// The waiting period before a deletion.
     pub(crate) days: i64,
+    /// It begins a rotation whose end a later entry shows.
+    pub(crate) ends_later: bool,
 }
 
 impl Call {
@@ -125,6 +137,7 @@ impl Call {
             material: None,
             is_new: None,
             days: 30,
+            ends_later: false,
         }
     }
 
@@ -151,6 +164,8 @@ pub(crate) struct Entry {
     pub(crate) error: Option<String>,
     /// The key state that the error message names.
     pub(crate) state: Option<KeyState>,
+    /// It has no record of its own.
+    pub(crate) is_implied: bool,
 }
 
 impl Entry {

@@ -5,6 +5,7 @@ mod beginning;
 mod deletions;
 mod faults;
 mod request;
+mod rotations;
 mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,6 +60,8 @@ struct Builder<'a> {
     ciphertexts: BTreeMap<usize, String>,
     /// The last target of each alias in any region, which is the key that a scenario takes it for.
     aliases: BTreeMap<String, usize>,
+    /// The ID of the fault that delays the rotation of each key.
+    held_rotations: BTreeMap<usize, String>,
     waits: waits::Waits,
     faults: faults::Faults,
     deletions: deletions::Deletions,
@@ -81,6 +84,7 @@ pub(crate) fn timeline(
         busy_ms: 0,
         ciphertexts: BTreeMap::new(),
         aliases: BTreeMap::new(),
+        held_rotations: BTreeMap::new(),
         waits: waits::Waits::default(),
         faults: faults::Faults::default(),
         deletions: deletions::Deletions::default(),
@@ -91,6 +95,7 @@ pub(crate) fn timeline(
         builder.now_ms = entry.at_ms - entries[0].at_ms;
         builder.add(entry, corrections.get(&index).copied());
     }
+    (0..keys.len()).for_each(|key| builder.release_rotation(key));
     let calls = entries.iter().map(|it| &it.call);
     let named = calls.flat_map(|it| [Some(&it.region), it.to.as_ref(), it.arn_region.as_ref()]);
     let mut seen = BTreeSet::new();
@@ -118,12 +123,29 @@ impl Builder<'_> {
     fn add(&mut self, entry: &Entry, correction: Option<Correction>) {
         self.delete_due_keys();
         let name = entry.call.action.name();
+        let held = entry
+            .call
+            .key
+            .filter(|it| self.held_rotations.contains_key(it));
+        match (held, entry.call.action) {
+            (Some(key), Action::EndRotation) => self.release_rotation(key),
+            // A request during a rotation changes nothing.
+            (Some(_), Action::Call(Operation::RotateKeyOnDemand))
+                if entry.succeeded() && correction.is_none() =>
+            {
+                self.tally.played += 1;
+                return self.push_call(&entry.call, None, None);
+            }
+            _ => {}
+        }
         let fit = match correction {
+            Some(Correction::Skip) if entry.is_implied => return,
             Some(Correction::Skip) => return self.tally.skip(Reason::OtherResult, name),
             Some(Correction::Fault) => Fit::Fault,
             None => self.state.fit(entry),
         };
         match &fit {
+            Fit::Impossible if entry.is_implied => return,
             Fit::Impossible => return self.tally.skip(Reason::Impossible, name),
             Fit::After(calls) => {
                 self.tally.inferred += calls.len();
@@ -133,11 +155,20 @@ impl Builder<'_> {
             }
             Fit::Natural | Fit::Creating | Fit::Fault => {}
         }
-        self.tally.played += 1;
+        let is_whole_rotation = entry.call.action == Action::RotateKey;
+        self.tally.played += usize::from(!entry.is_implied);
+        self.tally.inferred += usize::from(entry.is_implied && is_whole_rotation);
+        let note = entry
+            .is_implied
+            .then_some("not in the trail, but the key material changes");
         let call = self.state.complete(&entry.call);
         match &entry.error {
-            None => self.succeed(&call, None),
+            None => self.succeed(&call, note),
             Some(code) => self.fail(&call, code, &fit),
+        }
+        // The record marks the end of the rotation, so later calls use the new material.
+        if let Some(key) = call.key.filter(|_| is_whole_rotation) {
+            self.settle(key);
         }
     }
 
@@ -145,7 +176,13 @@ impl Builder<'_> {
         if let (Action::DeleteKey, Some(key)) = (call.action, call.key) {
             return self.delete_key(key, &call.region);
         }
+        if let (Action::EndRotation, Some(key)) = (call.action, call.key) {
+            return self.settle(key);
+        }
         self.wait_for(call, false);
+        if let Some(key) = call.key.filter(|_| call.ends_later) {
+            self.hold_rotation(key, &call.region);
+        }
         if let Some(key) = call.key.filter(|_| call.action.is(Operation::Decrypt)) {
             self.keep_ciphertext(key, &call.region);
         }

@@ -11,9 +11,6 @@ use crate::tally::{Reason, Tally};
 
 const MANAGED: &str = "alias/aws/";
 
-/// Records of one change in several regions are at most this far apart.
-const SAME_CHANGE_MS: i64 = 15 * 60_000;
-
 #[derive(Debug)]
 pub(crate) struct Key {
     /// What the scenario calls it.
@@ -36,6 +33,7 @@ pub(crate) fn identify(mut records: Vec<Record>, tally: &mut Tally) -> (Vec<Key>
     separate_accounts(&mut records);
     complete_keys(&mut records);
     drop_consequences(&mut records, tally);
+    let records = crate::rotations::connect(records, tally);
     let mut places: BTreeMap<&str, usize> = BTreeMap::new();
     let mut by_key: Vec<Vec<&Record>> = Vec::new();
     for record in &records {
@@ -111,21 +109,14 @@ fn drop_consequences(records: &mut Vec<Record>, tally: &mut Tally) {
             replicas.insert((record.key.clone(), record.to.clone()));
         }
     }
-    let mut rotated_ms: BTreeMap<Option<String>, i64> = BTreeMap::new();
     records.retain(|record| {
-        let is_rotation = record.action == Action::RotateKey;
-        let last_ms = rotated_ms.get(&record.key).filter(|_| is_rotation);
-        let repeats = last_ms.is_some_and(|last| record.at_ms - last <= SAME_CHANGE_MS);
-        if is_rotation || succeeded(record, Operation::RotateKeyOnDemand) {
-            rotated_ms.insert(record.key.clone(), record.at_ms);
-        }
         let is_replica = succeeded(record, Operation::CreateKey)
             && !record.hints.is_multi_region
             && replicas.contains(&(record.key.clone(), Some(record.region.clone())));
-        if repeats || is_replica {
+        if is_replica {
             tally.skip(Reason::Consequence, record.action.name());
         }
-        !repeats && !is_replica
+        !is_replica
     });
 }
 
@@ -133,7 +124,7 @@ fn usage(record: &Record) -> Option<KeyUsage> {
     match record.action {
         Action::Call(Operation::CreateKey) => record.hints.usage,
         Action::Call(operation) => operation.key_usage(),
-        Action::DeleteKey | Action::RotateKey => None,
+        Action::DeleteKey | Action::RotateKey | Action::EndRotation => None,
     }
 }
 
@@ -248,11 +239,13 @@ fn entry(record: &Record, place: Option<usize>, key: Option<&Key>) -> Entry {
         material: material.and_then(|(key, id)| key.materials.get(id).copied()),
         is_new: record.is_new,
         days: record.days.unwrap_or(30).clamp(7, 30),
+        ends_later: record.rotation.ends_later,
     };
     Entry {
         at_ms: record.at_ms,
         call,
         error: record.error.clone(),
         state: record.state,
+        is_implied: record.rotation.is_implied,
     }
 }

@@ -5,6 +5,7 @@
 //! | `decode` | finds the records in a text, however it was exported |
 //! | `normalize` | reduces a record to what matters, and drops repeats |
 //! | `keys` | finds out which key each record is about, and of what kind it is |
+//! | `rotations` | connects the request of each rotation with the record that shows its end |
 //! | `order` | puts the records of one second into an order that can have happened |
 //! | `infer` | adds the state before the first record, missing calls, waits and faults |
 //! | `write` | writes the YAML |
@@ -21,6 +22,7 @@ mod keys;
 mod model;
 mod normalize;
 mod order;
+mod rotations;
 mod tally;
 mod verify;
 mod write;

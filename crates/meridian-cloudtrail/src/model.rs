@@ -219,7 +219,7 @@ impl State {
         match call.action {
             Action::Call(operation) => set.apply(operation, call),
             Action::DeleteKey => drop(set.members.remove(&call.region)),
-            Action::RotateKey => {}
+            Action::RotateKey | Action::EndRotation => {}
         }
     }
 

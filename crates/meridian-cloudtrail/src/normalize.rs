@@ -43,6 +43,64 @@ pub(crate) struct Record {
     /// The `pendingWindowInDays`.
     pub(crate) days: Option<i64>,
     pub(crate) hints: KindHints,
+    pub(crate) rotation: RotationFacts,
+}
+
+/// What a record says about rotations.
+#[derive(Default)]
+pub(crate) struct RotationFacts {
+    /// The ID of the material that the call encrypted with, which was therefore current.
+    pub(crate) used: Option<String>,
+    /// The ID of the material before this rotation.
+    pub(crate) previous: Option<String>,
+    pub(crate) is_automatic: bool,
+    /// It begins a rotation whose end a later record shows.
+    pub(crate) ends_later: bool,
+    /// It is not in the trail: see [`Record::implied_rotation`].
+    pub(crate) is_implied: bool,
+}
+
+impl RotationFacts {
+    fn of(fields: &Fields, action: Action) -> RotationFacts {
+        let details = fields.get("serviceeventdetails");
+        let data = fields.get("additionaleventdata");
+        let encrypts =
+            action.is(Operation::Encrypt) || action.name().starts_with("GenerateDataKey");
+        let used = data["keyMaterialId"].as_str().filter(|_| encrypts);
+        RotationFacts {
+            used: used.map(str::to_owned),
+            previous: details["previousKeyMaterialId"].as_str().map(str::to_owned),
+            is_automatic: details["rotationType"] == "AUTOMATIC",
+            ..RotationFacts::default()
+        }
+    }
+}
+
+impl Record {
+    /// The rotation to the material that this call has used.
+    pub(crate) fn implied_rotation(&self) -> Record {
+        Record {
+            identity: None,
+            at_ms: self.at_ms,
+            region: self.region.clone(),
+            action: Action::RotateKey,
+            error: None,
+            state: None,
+            key: self.key.clone(),
+            account: self.account,
+            alias: None,
+            arn_region: None,
+            to: None,
+            material: self.rotation.used.clone(),
+            is_new: None,
+            days: None,
+            hints: KindHints::of(&Value::Null, &Value::Null),
+            rotation: RotationFacts {
+                is_implied: true,
+                ..RotationFacts::default()
+            },
+        }
+    }
 }
 
 /// Reads a record, or gives the reason and the event name to count it under.
@@ -79,6 +137,10 @@ pub(crate) fn record(fields: &Fields) -> Result<Record, (Reason, &'static str)> 
         return Err(skip(Reason::Consequence));
     }
     let mut materials = [response, parameters, details].into_iter();
+    let material = materials.find_map(|it| it["keyMaterialId"].as_str());
+    let material = material.or(details["currentKeyMaterialId"].as_str());
+    let mut hints = KindHints::of(parameters, &response["keyMetadata"]);
+    hints.is_external |= details["keyOrigin"] == "EXTERNAL";
     Ok(Record {
         // Redacted logs can have one ID on different records.
         identity: id.map(|id| format!("{id} {at_ms} {region} {}", action.name())),
@@ -90,12 +152,13 @@ pub(crate) fn record(fields: &Fields) -> Result<Record, (Reason, &'static str)> 
         alias: names.alias(action).map(str::to_owned),
         arn_region: names.key.and_then(elsewhere).filter(|_| is_not_found),
         to,
-        material: materials.find_map(|it| Some(it["keyMaterialId"].as_str()?.to_owned())),
+        material: material.map(str::to_owned),
         is_new: parameters["importType"]
             .as_str()
             .map(|it| it == "NEW_KEY_MATERIAL"),
         days: parameters["pendingWindowInDays"].as_i64(),
-        hints: KindHints::of(parameters, &response["keyMetadata"]),
+        hints,
+        rotation: RotationFacts::of(fields, action),
         error,
         region,
     })
@@ -112,11 +175,9 @@ pub(crate) fn oldest_first(records: &mut [Record], listing: Listing) {
 }
 
 fn action(fields: &Fields) -> Result<Action, (Reason, &'static str)> {
-    let rotation = fields.get("serviceeventdetails")["rotationType"].as_str();
     match fields.text("eventname").unwrap_or_default() {
         "DeleteKey" => Ok(Action::DeleteKey),
         "DeleteExpiredKeyMaterial" => Ok(Action::Call(Operation::DeleteImportedKeyMaterial)),
-        "RotateKey" if rotation == Some("ON_DEMAND") => Err((Reason::Consequence, "RotateKey")),
         "RotateKey" => Ok(Action::RotateKey),
         "SynchronizeMultiRegionKey" => Err((Reason::Consequence, "SynchronizeMultiRegionKey")),
         name => {

@@ -182,7 +182,7 @@ fn primary<'a>(entries: &[&Entry], regions: &[&'a RegionName]) -> &'a RegionName
     best.unwrap_or(&regions[0])
 }
 
-/// The materials that the records name but do not import as new.
+/// The materials that the records name but neither import as new nor rotate to.
 fn materials(entries: &[&Entry]) -> Vec<u64> {
     let succeeded = || {
         entries
@@ -190,7 +190,7 @@ fn materials(entries: &[&Entry]) -> Vec<u64> {
             .filter(|it| it.succeeded())
             .map(|it| &it.call)
     };
-    let new = succeeded().filter(|it| it.is_new == Some(true));
+    let new = succeeded().filter(|it| it.is_new == Some(true) || it.action.rotates());
     let mut seen: BTreeSet<u64> = new.filter_map(|it| it.material).collect();
     let named = succeeded().filter_map(|it| it.material);
     named.filter(|it| seen.insert(*it)).collect()
@@ -206,7 +206,7 @@ fn had_material(entries: &[&Entry]) -> bool {
     let count = |matches: fn(&Entry) -> bool| entries.iter().filter(|it| matches(it)).count();
     let new = count(|it| it.succeeded() && it.call.is_new == Some(true));
     // The first material needs no rotation.
-    let rotations = count(|it| did(it, Operation::RotateKeyOnDemand));
+    let rotations = count(|it| it.succeeded() && it.call.action.rotates());
     used_ms < imported_ms || new <= rotations
 }
 

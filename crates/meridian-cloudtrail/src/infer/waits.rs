@@ -58,6 +58,7 @@ impl Builder<'_> {
 
     /// Waits until all regions of the key agree, if they may not.
     pub(super) fn settle(&mut self, key: usize) {
+        self.release_rotation(key);
         let waits = &mut self.waits;
         let replicas = waits.joining.remove(&key).unwrap_or_default();
         let creating_ms = replicas.values().map(|it| it.creating_ms).max();

@@ -30,6 +30,9 @@ impl State {
         let Some((key, set)) = call.key.and_then(|it| Some((it, self.keys.get(&it)?))) else {
             return Ok(());
         };
+        if call.action == Action::EndRotation {
+            return Ok(());
+        }
         if call.arn_region.is_some() {
             return refuse(NotFoundException, None);
         }
@@ -185,7 +188,11 @@ impl Rules<'_> {
 
     fn rotation(&self, primary: &RegionName) -> Checked {
         let Some(pending) = self.set.pending else {
-            return refuse(KMSInvalidStateException, self.import(primary, None, true));
+            let material = self.call.material.filter(|it| !self.set.lists(*it));
+            return refuse(
+                KMSInvalidStateException,
+                self.import(primary, material, true),
+            );
         };
         let mut members = self.set.members.iter();
         match members.find(|(_, it)| !it.imported.contains(&pending)) {

@@ -161,12 +161,11 @@ fn a_mistake_is_named_with_its_line() {
 
 #[test]
 fn every_record_without_a_step_is_counted_with_its_reason() {
-    let on_demand = json!({"rotationType": "ON_DEMAND"});
     let conversion = convert(&[
         call(0, "CreateKey"),
         json!({"digestStartTime": "2026-05-04"}),
         with(call(1, "GetObject"), "eventSource", "s3.amazonaws.com"),
-        with(call(1, "RotateKey"), "serviceEventDetails", on_demand),
+        call(1, "SynchronizeMultiRegionKey"),
         call(1, "Levitate"),
         with(call(1, "Encrypt"), "eventTime", "04/05/2026 09:00"),
         with(call(1, "Encrypt"), "awsRegion", ""),
@@ -181,7 +180,7 @@ fn every_record_without_a_step_is_counted_with_its_reason() {
     let wanted = [
         (Reason::NoRecord, ""),
         (Reason::OtherService, ""),
-        (Reason::Consequence, "RotateKey"),
+        (Reason::Consequence, "SynchronizeMultiRegionKey"),
         (Reason::UnknownEvent, ""),
         (Reason::Time, "Encrypt"),
         (Reason::Region, "Encrypt"),

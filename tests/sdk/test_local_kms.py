@@ -175,9 +175,11 @@ def test_an_unsigned_request_is_for_the_first_region(tmp_path):
         ({"KMS_REGION": "'us-west-2'", "KMS_ACCOUNT_ID": "999999999999"}, "us-west-2:999999999999"),
     ],
 )
-def test_emulate_reads_the_variables_of_local_kms(tmp_path, variables, place):
+@pytest.mark.parametrize("prefix", ["KMS_", ""])
+def test_emulate_reads_the_variables_of_local_kms(tmp_path, variables, place, prefix):
     (tmp_path / "keys.yml").write_text(old_layout(OLD))
     variables |= {"MERIDIAN_EMULATE": "local-kms", "PORT": "0", "KMS_SEED_PATH": "keys.yml"}
+    variables = {name.replace("KMS_", prefix): value for name, value in variables.items()}
     command = [binary(), "up", "--attached", "--nodes-per-region=1", "--output=json"]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen(command, cwd=tmp_path, env=os.environ | variables, **pipes) as process:

@@ -99,8 +99,8 @@ def test_a_tag_chooses_the_key_id(stack):
 @pytest.mark.parametrize(
     ("parameters", "cause"),
     [
-        ({"Tags": tags("orders")}, "must be a lowercase UUID, not 'orders'"),
-        ({"Tags": tags(MRK)}, "must be a lowercase UUID"),
+        ({"Tags": tags("orders")}, "must be a UUID, not 'orders'"),
+        ({"Tags": tags(MRK)}, "must be a UUID"),
         ({"Tags": tags(ID), "MultiRegion": True}, "must be mrk- and 32"),
         ({"Tags": [{"TagKey": "_custom_key_material_", "TagValue": "?"}]}, "in base64"),
         ({"Tags": tags(material=b"k" * 32), "Origin": "EXTERNAL"}, "origin AWS_KMS"),

@@ -40,6 +40,7 @@ pub use observe::request_record::RequestRecord;
 pub use protocol::grpc::framing::read_message as read_grpc_message;
 pub use protocol::grpc::retries::GRPC_INVOCATION_PREFIX;
 pub use routing::administration::{Administration, AdministrativeCall, Authorizer};
+pub use routing::allowed_origins::AllowedOrigin;
 pub use routing::config::{ApiConfig, ApiOptions};
 pub use routing::cors::is_domain_name;
 pub use routing::other_services::OtherServices;

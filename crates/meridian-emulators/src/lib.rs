@@ -7,6 +7,7 @@ pub mod local_kms;
 pub mod localstack;
 pub mod reset;
 mod settings;
+mod variables;
 
 use std::sync::Arc;
 
@@ -53,10 +54,10 @@ pub struct Routes {
 }
 
 impl Routes {
-    /// Health and progress, which anybody may read. With another emulator, that one answers them.
+    /// Health and progress, which anybody may read. With another emulator, that one reports health.
     pub fn for_monitoring(&self) -> Router {
         match self.others {
-            Some(_) => Router::new(),
+            Some(_) => localstack::status::shared_router(self.clone()).with_state(self.clone()),
             None => localstack::status::router()
                 .route("/moto-api/", axum::routing::get("Meridian\n"))
                 .with_state(self.clone()),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use anyhow::anyhow;
+use meridian_api::AllowedOrigin;
 use meridian_kms::{AccountId, RegionName};
 
 /// The second one is that of LocalStack before 2.0.
@@ -12,6 +13,8 @@ const INIT_DIRECTORIES: [&str; 2] = [
     "/etc/localstack/init/ready.d",
     "/docker-entrypoint-initaws.d",
 ];
+
+const ACCOUNT: &str = "an account ID of 12 digits";
 
 /// An emulator whose place Meridian can take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +32,11 @@ pub struct Settings {
     pub region: Option<RegionName>,
     pub seed_file: Option<PathBuf>,
     pub init_directories: Vec<PathBuf>,
+    pub cors_origins: Vec<AllowedOrigin>,
+    /// Whether its port also serves HTTPS.
+    pub has_https: bool,
+    /// One for each setting of the emulator that has no effect.
+    pub warnings: Vec<String>,
 }
 
 impl Emulator {
@@ -63,32 +71,97 @@ impl Emulator {
     /// # Errors
     /// A variable has an invalid value.
     pub fn settings(self) -> anyhow::Result<Settings> {
-        let existing = |path: &str| Some(PathBuf::from(path)).filter(|it| it.exists());
-        let account = |name, default: &str| {
-            let account = variable(name, "an account ID of 12 digits")?;
-            anyhow::Ok(account.unwrap_or(default.parse()?))
+        let mut settings = Settings {
+            warnings: crate::variables::warnings(self),
+            ..Settings::default()
         };
-        Ok(match self {
-            Emulator::Localstack => Settings {
-                init_directories: INIT_DIRECTORIES.into_iter().filter_map(existing).collect(),
-                ..Settings::default()
-            },
-            Emulator::Moto => Settings {
-                account: account("MOTO_ACCOUNT_ID", "123456789012")?,
-                ..Settings::default()
-            },
-            Emulator::LocalKms => {
-                let region = variable("KMS_REGION", "a region name")?;
-                let seed_file = variable("KMS_SEED_PATH", "a path")?;
-                Settings {
-                    account: account("KMS_ACCOUNT_ID", "111122223333")?,
-                    region: Some(region.unwrap_or("eu-west-2".parse()?)),
-                    seed_file: seed_file.or_else(|| existing("/init/seed.yaml")),
-                    init_directories: Vec::new(),
-                }
+        match self {
+            Emulator::Localstack => settings.read_localstack()?,
+            Emulator::Moto => {
+                let account = variable("MOTO_ACCOUNT_ID", ACCOUNT)?;
+                settings.account = account.unwrap_or("123456789012".parse()?);
             }
-        })
+            Emulator::LocalKms => settings.read_local_kms()?,
+        }
+        Ok(settings)
     }
+
+    /// The log line that test fixtures wait for, unless it is LocalStack's, which is always printed.
+    pub fn ready_line(self, address: SocketAddr) -> Option<String> {
+        match self {
+            Emulator::Localstack => None,
+            Emulator::Moto => Some(format!(" * Running on http://{address}")),
+            // Fixtures match this host, whichever address the cluster listens on.
+            Emulator::LocalKms => Some(format!("Local KMS started on 0.0.0.0:{}", address.port())),
+        }
+    }
+}
+
+impl Settings {
+    fn read_localstack(&mut self) -> anyhow::Result<()> {
+        self.has_https = true;
+        self.init_directories = INIT_DIRECTORIES.into_iter().filter_map(existing).collect();
+        for stage in ["boot", "start", "shutdown"] {
+            let directory = format!("/etc/localstack/init/{stage}.d");
+            if std::fs::read_dir(&directory).is_ok_and(|mut it| it.next().is_some()) {
+                self.ignore(&directory, "only the scripts in ready.d run");
+            }
+        }
+        let addresses: String = variable("GATEWAY_LISTEN", "text")?.unwrap_or_default();
+        if addresses.contains(',') {
+            self.ignore(
+                "all but the first port in GATEWAY_LISTEN",
+                "that port serves HTTP and HTTPS",
+            );
+        }
+        let name = "EXTRA_CORS_ALLOWED_ORIGINS";
+        let origins: String = variable(name, "text")?.unwrap_or_default();
+        for (text, number) in origins.split_terminator(',').zip(1..) {
+            match text.parse() {
+                Ok(origin) => self.cors_origins.push(origin),
+                Err(why) => self.ignore(&format!("entry {number} of {name}"), why),
+            }
+        }
+        Ok(())
+    }
+
+    fn read_local_kms(&mut self) -> anyhow::Result<()> {
+        let account = self.kms_variable("ACCOUNT_ID", ACCOUNT, |_| true)?;
+        self.account = account.unwrap_or("111122223333".parse()?);
+        let region = self.kms_variable("REGION", "a region name", |_| true)?;
+        self.region = Some(region.unwrap_or("eu-west-2".parse()?));
+        let seed_file = self.kms_variable::<PathBuf>("SEED_PATH", "a file", |it| it.is_file())?;
+        self.seed_file = seed_file.or_else(|| existing("/init/seed.yaml"));
+        Ok(())
+    }
+
+    /// Reads `KMS_NAME`, or else the older `NAME`. That may be meant for another program, so an
+    /// unusable value is no error.
+    fn kms_variable<T: FromStr>(
+        &mut self,
+        name: &str,
+        expected: &str,
+        is_usable: fn(&T) -> bool,
+    ) -> anyhow::Result<Option<T>> {
+        if let Some(value) = variable(&format!("KMS_{name}"), expected)? {
+            return Ok(Some(value));
+        }
+        match variable(name, expected) {
+            Ok(value) if value.as_ref().is_none_or(is_usable) => Ok(value),
+            _ => {
+                self.ignore(name, &format!("it is not {expected}"));
+                Ok(None)
+            }
+        }
+    }
+
+    fn ignore(&mut self, what: &str, why: &str) {
+        self.warnings.push(format!("ignoring {what}: {why}"));
+    }
+}
+
+fn existing(path: &str) -> Option<PathBuf> {
+    Some(PathBuf::from(path)).filter(|it| it.exists())
 }
 
 /// `GATEWAY_LISTEN` is a list of `HOST:PORT`, and has replaced `EDGE_PORT`.

@@ -39,7 +39,7 @@ pub use disk::lock::{DataInUse, DataLock};
 pub use faults::injection::Injection;
 pub use http::console::WebConsole;
 pub use http::replays::Replays;
-pub use meridian_api::{OtherServices, RequestRecord};
+pub use meridian_api::{AllowedOrigin, OtherServices, RequestRecord};
 pub use meridian_crypto::ClusterSecret;
 pub use meridian_iam::is_aws_region;
 pub use process::resource_limits::keep_hard_core_limit;

@@ -3,6 +3,7 @@
 //! Unless authorization is enforced, anybody who reaches a port may do everything, and a browser
 //! reaches it for any site that its user opens. So only the port's own pages may use every route.
 //! Other pages on localhost may call KeyManagement and KeySets by gRPC-web, and other sites nothing.
+//! An origin that the user names may call KMS, STS and IAM, but no other route.
 
 use std::net::IpAddr;
 
@@ -13,7 +14,8 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri};
 
-use crate::request::protocol::is_key_service;
+use crate::request::protocol::{Protocol, is_key_service};
+use crate::routing::allowed_origins::AllowedOrigin;
 
 pub(super) enum Decision {
     /// Serve the request.
@@ -25,24 +27,38 @@ pub(super) enum Decision {
 }
 
 /// `is_open` says that authorization is not enforced.
-pub(super) fn decide<B>(origin: &HeaderValue, request: &Request<B>, is_open: bool) -> Decision {
+pub(super) fn decide<B>(
+    origin: &HeaderValue,
+    request: &Request<B>,
+    is_open: bool,
+    allowed: &[AllowedOrigin],
+) -> Decision {
     let site = Uri::try_from(origin.as_bytes()).unwrap_or_default();
     // A site that uses DNS rebinding still has no key to sign with.
     let is_trusted = !is_open || !is_domain_name(site.host().unwrap_or_default());
     let is_own = is_trusted && is_served_by(&site, request);
-    match is_key_service(request.uri().path()) {
-        false if is_own => Decision::SameOrigin,
-        true if is_own || is_local(&site) => match *request.method() {
+    let is_grpc = is_key_service(request.uri().path());
+    let is_api = Protocol::of(request).is_some() || is_root_preflight(request);
+    let is_allowed = is_grpc && (is_own || is_local(&site))
+        || is_api && allowed.iter().any(|it| it.matches(origin));
+    match is_allowed {
+        _ if is_own && !is_grpc => Decision::SameOrigin,
+        true => match *request.method() {
             Method::OPTIONS => {
                 Decision::Respond(allow_origin(preflight(request.headers()), origin.clone()))
             }
             _ => Decision::CrossOrigin,
         },
-        _ => {
+        false => {
             let why = "Cross-origin requests are not allowed.\n";
             Decision::Respond((StatusCode::FORBIDDEN, why).into_response())
         }
     }
+}
+
+/// Whether a browser asks for permission to send a request in one of AWS's protocols.
+pub(super) fn is_root_preflight<B>(request: &Request<B>) -> bool {
+    request.method() == Method::OPTIONS && request.uri().path() == "/"
 }
 
 pub(super) fn allow_origin(mut response: Response, origin: HeaderValue) -> Response {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use http::header::{CONNECTION, CONTENT_TYPE, HOST};
 use http::uri::{PathAndQuery, Scheme};
 use http::{HeaderValue, Method, Request, StatusCode, Uri, Version};
@@ -63,6 +64,11 @@ impl OtherServices {
             Ok(Err(error)) => Err(format!("{what} failed: {error}")),
             Err(_) => Err(format!("{what} timed out")),
         }
+    }
+
+    /// Forwards a request that one of our own routes has received.
+    pub fn forward(&self, request: Request<Body>) -> BoxFuture<'_, Response> {
+        Box::pin(self.answer(request))
     }
 
     /// Forwards a request, and returns the response.

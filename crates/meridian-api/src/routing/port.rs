@@ -11,7 +11,7 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use http::header::{ACCEPT, ORIGIN};
+use http::header::{ACCEPT, ACCESS_CONTROL_REQUEST_METHOD, ORIGIN};
 use http::{Method, Request, StatusCode, Uri};
 use http_body::Body;
 use tonic_web::GrpcWebLayer;
@@ -21,6 +21,7 @@ use crate::protocol::grpc::health::HealthService;
 use crate::protocol::grpc::standard_services;
 use crate::protocol::kms_api::KmsApi;
 use crate::request::protocol::{Protocol, is_form, is_grpc_web, is_key_service};
+use crate::routing::allowed_origins::AllowedOrigin;
 use crate::routing::cors::{self, Decision};
 use crate::routing::other_services::{self, OtherServices};
 use crate::routing::target_service::{self, TargetService};
@@ -39,6 +40,7 @@ pub struct Port {
     api: Option<Arc<KmsApi>>,
     routes: Router,
     others: Option<Others>,
+    allowed_origins: Arc<[AllowedOrigin]>,
 }
 
 /// The emulator for other AWS services.
@@ -56,7 +58,16 @@ impl Port {
         Port {
             api: Some(api),
             routes: standard_services::add_to(fallback, health).merge(routes),
+            allowed_origins: Arc::default(),
             others: None,
+        }
+    }
+
+    /// Lets pages from these origins call KMS, STS and IAM.
+    pub fn with_allowed_origins(self, origins: &[AllowedOrigin]) -> Port {
+        Port {
+            allowed_origins: origins.into(),
+            ..self
         }
     }
 
@@ -129,6 +140,15 @@ impl Port {
             };
             let is_ours = target_service::is_form_for_identity_service(&form);
             (Request::from_parts(head, form.into()), is_ours)
+        } else if cors::is_root_preflight(&request) {
+            // It does not name its service. Those of KMS, STS and IAM need no other method.
+            let headers = request.headers();
+            let is_named = |origin| self.allowed_origins.iter().any(|it| it.matches(origin));
+            let is_ours = headers.get(ORIGIN).is_some_and(is_named)
+                && headers
+                    .get(ACCESS_CONTROL_REQUEST_METHOD)
+                    .is_some_and(|it| it == "POST");
+            (request, is_ours)
         } else if is_root {
             let is_console = is_browser(&request);
             (request, is_console)
@@ -160,7 +180,7 @@ impl Port {
             return self.route(request, sent);
         };
         let is_open = self.api.as_ref().is_none_or(|api| api.is_open());
-        match cors::decide(&origin, &request, is_open) {
+        match cors::decide(&origin, &request, is_open, &self.allowed_origins) {
             Decision::SameOrigin => self.route(request, sent),
             Decision::CrossOrigin => {
                 let response = self.route(request, |it| it);
@@ -222,6 +242,7 @@ impl From<Router> for Port {
     fn from(routes: Router) -> Port {
         Port {
             api: None,
+            allowed_origins: Arc::default(),
             routes,
             others: None,
         }

@@ -3,11 +3,11 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use meridian_crypto::{Entropy, KeyId, KeySpec, Material};
-use meridian_kms::{Chosen, KmsError, Request};
+use meridian_kms::{Chosen, KmsError, Region, Request};
 use meridian_proto::v1::{CreateKeyRequest, Tag};
 use zeroize::Zeroizing;
 
-const ID_TAG: &str = "_custom_id_";
+const ID_TAG: &str = Region::CUSTOM_ID_TAG;
 const MATERIAL_TAG: &str = "_custom_key_material_";
 /// Meridian's own form of `ID_TAG`, which makes the CreateKey of `meridian key create` safe to
 /// retry. It is not stored, so it needs no permission to tag.
@@ -77,12 +77,13 @@ fn tag<'a>(request: &'a CreateKeyRequest, key: &str) -> Option<&'a str> {
 }
 
 fn key_id(text: &str, multi_region: bool) -> Result<KeyId, KmsError> {
-    let id = text.parse().ok();
-    let id = id.filter(|_| text.starts_with("mrk-") == multi_region);
+    let lowercase = text.to_ascii_lowercase();
+    let id = lowercase.parse().ok();
+    let id = id.filter(|_| lowercase.starts_with("mrk-") == multi_region);
     id.ok_or_else(|| {
         let expected = match multi_region {
-            true => "a multi-Region key must be mrk- and 32 lowercase hex digits",
-            false => "a single-Region key must be a lowercase UUID",
+            true => "a multi-Region key must be mrk- and 32 hex digits",
+            false => "a single-Region key must be a UUID",
         };
         KmsError::validation(format!("The tag {ID_TAG} of {expected}, not '{text}'."))
     })

@@ -1,8 +1,10 @@
 //! `GET /_localstack/health`, `/_localstack/init` and `/_localstack/init/STAGE`.
 
 use axum::Router;
-use axum::extract::{Path, State};
+use axum::body::{Body, to_bytes};
+use axum::extract::{Path, Request, State};
 use axum::http::{StatusCode, header};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use serde_json::{Value, json};
@@ -12,9 +14,65 @@ use crate::Routes;
 /// Only `READY` has scripts here.
 const STAGES: [&str; 4] = ["BOOT", "START", "READY", "SHUTDOWN"];
 
+const DOCUMENT_BYTES_MAX: usize = 1 << 20;
+
 pub fn router() -> Router<Routes> {
+    init_router().route("/_localstack/health", get(health))
+}
+
+/// The progress of the init scripts here and in the other emulator.
+pub fn shared_router(routes: Routes) -> Router<Routes> {
+    init_router().route_layer(from_fn_with_state(routes, with_others))
+}
+
+async fn with_others(State(routes): State<Routes>, request: Request, next: Next) -> Response {
+    let Some(others) = &routes.others else {
+        return next.run(request).await;
+    };
+    let mut copy = Request::new(Body::empty());
+    *copy.uri_mut() = request.uri().clone();
+    let theirs = others.forward(copy).await;
+    if routes.init_scripts.list().is_empty() && routes.backend.is_healthy().await
+        || theirs.status().is_server_error()
+    {
+        return theirs;
+    }
+    let ours = next.run(request).await;
+    // moto has no such route.
+    let Some(theirs) = document(theirs)
+        .await
+        .filter(|_| ours.status().is_success())
+    else {
+        return ours;
+    };
+    let mut both = document(ours).await.unwrap_or_default();
+    merge(&mut both, &theirs);
+    respond(StatusCode::OK, &both)
+}
+
+async fn document(response: Response) -> Option<Value> {
+    let bytes = to_bytes(response.into_body(), DOCUMENT_BYTES_MAX)
+        .await
+        .ok()?;
+    serde_json::from_slice(&bytes).ok()
+}
+
+/// A stage is completed if it is in both emulators, and has the scripts of both.
+fn merge(ours: &mut Value, theirs: &Value) {
+    match (ours, theirs) {
+        (Value::Bool(ours), Value::Bool(theirs)) => *ours &= *theirs,
+        (Value::Array(ours), Value::Array(theirs)) => ours.extend_from_slice(theirs),
+        (Value::Object(ours), _) => {
+            for (name, value) in ours {
+                merge(value, &theirs[name]);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn init_router() -> Router<Routes> {
     Router::new()
-        .route("/_localstack/health", get(health))
         .route("/_localstack/init", get(all_stages))
         .route("/_localstack/init/{stage}", get(one_stage))
 }

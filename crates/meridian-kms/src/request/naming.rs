@@ -21,6 +21,9 @@ pub(crate) enum Naming {
 }
 
 impl Region {
+    /// The tag with the ID that a key's creator has chosen, as it was spelled.
+    pub const CUSTOM_ID_TAG: &str = "_custom_id_";
+
     /// The key that a caller means by an identifier, whether it is here or not;
     /// nothing for an alias that leads nowhere.
     pub fn meant(&self, caller: &Caller, key_id: &str) -> Option<KeyRef> {
@@ -66,9 +69,18 @@ impl Region {
         if resource.starts_with("alias/") {
             return self.alias_target(account, resource, naming);
         }
-        let id = resource.parse();
-        let id = id.map_err(|_| KmsError::not_found(format!("Invalid keyId '{resource}'")))?;
+        let id = resource.parse().ok();
+        let id = id.or_else(|| self.custom_id(account, resource));
+        let id = id.ok_or_else(|| KmsError::not_found(format!("Invalid keyId '{resource}'")))?;
         Ok(KeyRef { account, id })
+    }
+
+    /// An ID with capitals names only a key that was created with this spelling.
+    fn custom_id(&self, account: AccountId, text: &str) -> Option<KeyId> {
+        let id = text.to_ascii_lowercase().parse().ok()?;
+        let mut tags = self.key(&KeyRef { account, id })?.tags.iter();
+        tags.any(|(name, value)| name == Region::CUSTOM_ID_TAG && value == text)
+            .then_some(id)
     }
 
     /// The account, if there can be such a one, and the key ID or alias name, that an

@@ -137,6 +137,7 @@ impl Process {
             },
         }
         .port(administration, pages_for_all)
+        .with_allowed_origins(&self.settings.cors_origins)
         .with_others(self.settings.others.clone())
     }
 

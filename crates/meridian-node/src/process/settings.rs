@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use meridian_api::OtherServices;
+use meridian_api::{AllowedOrigin, OtherServices};
 use meridian_emulators::local_kms::Placement;
 use meridian_emulators::localstack::InitScripts;
 use meridian_kms::{AccountId, RegionName};
@@ -33,6 +33,8 @@ pub struct ClusterSettings {
     pub tls: Option<ServerTls>,
     /// Where requests for other AWS services are forwarded.
     pub others: Option<OtherServices>,
+    /// The origins whose pages may call KMS, STS and IAM.
+    pub cors_origins: Vec<AllowedOrigin>,
     pub seed_file: Option<PathBuf>,
     /// A snapshot to start from. The cluster also gets its regions.
     pub from: Option<Arc<Snapshot>>,

@@ -10,7 +10,9 @@ use meridian_chaos::Profile;
 use meridian_emulators::Settings as EmulatorDefaults;
 use meridian_harness::Target;
 use meridian_kms::{AccountId, RegionName};
-use meridian_node::{AuditFiles, ClusterSettings, OtherServices, Snapshot, XksSettings};
+use meridian_node::{
+    AllowedOrigin, AuditFiles, ClusterSettings, OtherServices, Snapshot, XksSettings,
+};
 use meridian_scenario::Scenario;
 
 use crate::args::{account_id, listen_address, plain_url};
@@ -92,6 +94,12 @@ pub struct ClusterArgs {
     #[arg(help_heading = "Network")]
     #[arg(long, value_name = "URL", value_parser = plain_url)]
     others: Option<http::Uri>,
+    /// Let web pages from this origin call KMS, STS and IAM; repeatable
+    ///
+    /// For example `http://localhost:3000`. They cannot use the control API.
+    #[arg(help_heading = "Network")]
+    #[arg(long, value_name = "ORIGIN", value_parser = str::parse::<AllowedOrigin>)]
+    cors_origin: Vec<AllowedOrigin>,
     /// Append CloudTrail records to this file, as JSON lines
     ///
     /// One for each request, and one for each service event such as an automatic rotation.
@@ -151,6 +159,7 @@ impl ClusterArgs {
         Ok(ClusterSettings {
             listen: self.listen,
             public: self.public,
+            cors_origins: [&self.cors_origin[..], &defaults.cors_origins[..]].concat(),
             others: self.others.clone().map(OtherServices::at),
             seed_file: self.seed_file.clone().or(defaults.seed_file.clone()),
             from: snapshot.map(|it| Arc::new(it.with_key_files(key_files))),

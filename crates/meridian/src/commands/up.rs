@@ -8,6 +8,7 @@ pub mod shortcut;
 mod start_error;
 mod tls;
 
+use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -29,8 +30,8 @@ use crate::commands::up::introduction::{addresses, banner};
 use crate::commands::up::listen::EmulateArgs;
 pub use crate::commands::up::listen::{ListenArgs, reached};
 use crate::commands::up::start_error::advise;
-use crate::commands::up::tls::TlsArgs;
-use crate::console::{Console, bad, counted, good};
+use crate::commands::up::tls::{Tls, TlsArgs};
+use crate::console::{Console, bad, counted, good, warn};
 use crate::failure::Interrupted;
 use crate::gallery::Gallery;
 use crate::shell::shell_path;
@@ -135,6 +136,9 @@ fn adapt_cluster_flag(flag: Arg) -> Arg {
 
 pub async fn run(args: UpArgs) -> anyhow::Result<()> {
     let console = Console::new(args.output);
+    let emulator = args.emulator.emulate.map(Emulator::settings);
+    let emulator: Settings = emulator.transpose()?.unwrap_or_default();
+    emulator.warnings.iter().for_each(warn);
     let log = args.background_log;
     match (args.detach, &log) {
         (true, None) => return detach::start(console, args.log_file.as_deref()),
@@ -146,8 +150,6 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         (false, None) => {}
     }
     let listen = args.emulator.address(args.cluster.listen)?;
-    let emulator = args.emulator.emulate.map(Emulator::settings);
-    let emulator: Settings = emulator.transpose()?.unwrap_or_default();
     let settings = args.cluster.settings(args.data_dir.as_deref(), &emulator)?;
     let has_others = settings.others.is_some();
     let regions = match args.cluster.regions.is_empty() && settings.from.is_none() {
@@ -165,6 +167,10 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         .map_err(|error| advise(error, listen, data_dir.as_deref()))?
         .map(Arc::new);
     let tls = args.tls.prepare(data_dir.as_deref())?;
+    // The printed endpoint stays HTTP, which needs no certificate.
+    let extra_tls = (emulator.has_https && tls.is_none())
+        .then(Tls::of_emulator)
+        .flatten();
     let gallery = Arc::<Gallery>::default();
     let options = UpOptions {
         data_dir: data_dir.clone(),
@@ -181,13 +187,19 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
         settings: ClusterSettings {
             listen: Some(listen),
             record: args.record.clone(),
-            tls: tls.as_ref().map(|tls| tls.server.clone()),
+            tls: tls
+                .as_ref()
+                .or(extra_tls.as_ref())
+                .map(|tls| tls.server.clone()),
             init_scripts: init_scripts.clone(),
             replays: Some(gallery.clone()),
             ..settings
         },
     };
     meridian_harness::app::original_limits();
+    if !init_scripts.list().is_empty() {
+        meridian_node::keep_hard_core_limit();
+    }
     let cluster = RunningCluster::start(options)
         .await
         .map_err(|error| advise(error, listen, data_dir.as_deref()))?;
@@ -195,6 +207,8 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
     // Never closed: `down` takes the release of its lock for the exit of this process.
     std::mem::forget(log.as_ref().map(register).transpose()?);
     let mut lines = banner(&cluster, data_dir.as_deref(), tls.as_ref(), has_others);
+    let trusted = extra_tls.as_ref().and_then(|it| it.trusted.as_deref());
+    lines.extend(trusted.map(|it| format!("for HTTPS on the same port, trust {}", shell_path(it))));
     if log.is_none() {
         lines.drain(..).for_each(|line| console.say(line));
     }
@@ -227,6 +241,11 @@ pub async fn run(args: UpArgs) -> anyhow::Result<()> {
             open_in_browser(console, &page);
         }
         let addresses = addresses(&cluster, tls.as_ref(), has_others);
+        let address = reached(cluster.front_door());
+        if let Some(line) = args.emulator.emulate.and_then(|it| it.ready_line(address)) {
+            // The emulators log to standard error. A reader that has left is no reason to stop.
+            let _ = writeln!(std::io::stderr(), "{line}");
+        }
         let ready = Ready { lines, addresses };
         announce(console, ready, cluster.front_door(), log.as_deref())
     };

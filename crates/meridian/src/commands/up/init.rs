@@ -8,6 +8,7 @@ use std::process::Stdio;
 use anyhow::{Context as _, ensure};
 use meridian_emulators::localstack::{InitScripts, ScriptState};
 use meridian_harness::app::AppEnv;
+use meridian_kms::AccountId;
 use meridian_node::RunningCluster;
 use tokio::process::Command;
 
@@ -68,6 +69,9 @@ fn environment(cluster: &RunningCluster, directory: &Path) -> anyhow::Result<App
         // Only an access key of the seed works, which the user has to provide.
         env.set.remove("AWS_ACCESS_KEY_ID");
         env.set.remove("AWS_SECRET_ACCESS_KEY");
+    } else if std::env::var("AWS_ACCESS_KEY_ID").is_ok_and(|it| it.parse::<AccountId>().is_ok()) {
+        // It selects the application's account, and cannot be a real access key.
+        env.set.remove("AWS_ACCESS_KEY_ID");
     }
     let awslocal = directory.join("awslocal");
     std::fs::write(&awslocal, AWSLOCAL)?;

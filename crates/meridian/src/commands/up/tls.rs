@@ -12,6 +12,7 @@ use meridian_node::{TlsFiles, refuse_public};
 use meridian_tls::{Authority, ServerTls};
 use tempfile::TempDir;
 
+use crate::console::warn;
 use crate::trust::trusted_with;
 
 #[derive(Args)]
@@ -64,9 +65,19 @@ impl TlsArgs {
                 _kept,
             }));
         }
-        if !self.tls {
-            return Ok(None);
-        }
+        self.tls.then(|| Tls::generate(data_dir)).transpose()
+    }
+}
+
+impl Tls {
+    /// HTTPS that the user has not asked for, so that a failure is only a warning.
+    pub fn of_emulator() -> Option<Tls> {
+        let tls = Tls::generate(None);
+        tls.inspect_err(|error| warn(format!("HTTPS is off: {error:#}")))
+            .ok()
+    }
+
+    fn generate(data_dir: Option<&Path>) -> anyhow::Result<Tls> {
         let (directory, temporary) = match data_dir {
             Some(data_dir) => (data_dir.join("tls"), None),
             None => {
@@ -78,11 +89,11 @@ impl TlsArgs {
         let trusted = directory.join("trusted.pem");
         let writing = || format!("writing {}", trusted.display());
         std::fs::write(&trusted, trusted_with(&authority)).with_context(writing)?;
-        Ok(Some(Tls {
+        Ok(Tls {
             server: ServerTls::issued_by(authority),
             trusted: Some(std::path::absolute(&trusted)?),
             _kept: temporary,
-        }))
+        })
     }
 }
 

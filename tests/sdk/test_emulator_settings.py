@@ -16,7 +16,7 @@ from calls import create_key, error_code, eventually
 from cluster import CALL_S, ENDPOINT, US, Cluster, binary, started
 from wire import authorization
 
-SHOP, ADMIN = "http://localhost:3000", "https://admin.example.test"
+SHOP, ADMIN = "http://localhost:3000", "https://admin.example.com"
 KMS = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
 PREFLIGHT = {
     "Access-Control-Request-Method": "POST",
@@ -131,7 +131,7 @@ def test_other_origins_are_refused_even_with_a_wildcard(stack):
         assert from_page(stack, origin, "POST", "/", KMS, "{}") == (403, None)
 
 
-@pytest.mark.parametrize("origin", ["*", "localhost:3000", "http://*.test", f"{SHOP}/app"])
+@pytest.mark.parametrize("origin", ["*", "localhost:3000", "http://*.example.com", f"{SHOP}/app"])
 def test_an_invalid_origin_is_a_usage_error(origin):
     command = [binary(), "up", "--ephemeral", "--listen=0", "--cors-origin", origin]
     finished = subprocess.run(command, capture_output=True, timeout=CALL_S, check=False)

@@ -147,8 +147,7 @@ def test_parameters_that_do_not_fit_are_refused(kms, parameters, code, text):
 
 def test_keys_are_listed_page_by_page(cluster):
     kms = cluster.kms(EU, "200000000001")
-    created = [create_key(kms) for _ in range(5)]
-    created.sort(key=lambda it: (it["CreationDate"], it["KeyId"]))
+    created = {create_key(kms)["KeyId"] for _ in range(5)}
     first = kms.list_keys(Limit=2)
     assert members(first) == {"Keys", "NextMarker", "Truncated"}
     assert (len(first["Keys"]), first["Truncated"]) == (2, True)
@@ -158,7 +157,7 @@ def test_keys_are_listed_page_by_page(cluster):
     pages = kms.get_paginator("list_keys").paginate(PaginationConfig={"PageSize": 2})
     listed = [key for page in pages for key in page["Keys"]]
     assert listed == last["Keys"]
-    assert [key["KeyId"] for key in listed] == [key["KeyId"] for key in created]
+    assert [key["KeyId"] for key in listed] == sorted(created)
     for key in listed:
         assert key["KeyArn"] == f"arn:aws:kms:{EU}:200000000001:key/{key['KeyId']}"
 

@@ -1,22 +1,13 @@
-//! ListKeys: the account's keys in this region, oldest first, and those that other
+//! ListKeys: the account's keys in this region, sorted by key ID, and those that other
 //! accounts share with it. No page has both.
 
 use meridian_proto::v1::{KeyListEntry, ListKeysRequest, ListKeysResponse};
 
-use crate::arn::{AccountId, KeyId, KeyRef};
+use crate::arn::{KeyId, KeyRef};
 use crate::error::KmsError;
 use crate::page;
 use crate::region::Region;
 use crate::request::Context;
-use crate::time::Timestamp;
-
-/// The sort order. Key IDs are random, so an order by ID alone would differ between test runs.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Position {
-    is_shared: bool,
-    created: Timestamp,
-    key: KeyRef,
-}
 
 /// Lists one page.
 pub fn plan(
@@ -29,62 +20,46 @@ pub fn plan(
     let asked = |owner: &str| request.resource_owners.iter().any(|it| it == owner);
     let shared = asked("OTHER_ACCOUNTS_VIA_RAM");
     let own = asked("SELF") || !shared;
-    let after = position(&request.marker, account, own, shared)?;
+    let after = position(&request.marker, own, shared)?;
 
+    let is_own = |key: &KeyRef| key.account == account;
     let first = KeyRef {
         account,
-        id: KeyId::LOWEST,
+        id: after.filter(is_own).map_or(KeyId::LOWEST, |key| key.id),
     };
-    let own_keys = region.keys().range(first..).map(|(_, key)| key);
-    let own_keys = own_keys.take_while(|it| own && it.key.account == account);
+    let own_keys = region.keys().range(first..).map(|(key, _)| *key);
+    let own_keys = own_keys.take_while(|key| own && is_own(key));
     let others = shared.then(|| region.keys().values()).into_iter().flatten();
-    let others = others.filter(|it| it.key.account != account && it.consumers.contains(&account));
-    let all = own_keys.chain(others).map(|it| Position {
-        is_shared: it.key.account != account,
-        created: it.created,
-        key: it.key,
-    });
-    let mut rest: Vec<Position> = all.filter(|it| Some(*it) > after).collect();
-    if rest.len() > limit {
-        rest.select_nth_unstable(limit);
-        rest.truncate(limit + 1);
-    }
-    rest.sort_unstable();
+    let others = others.filter(|key| !is_own(&key.key) && key.consumers.contains(&account));
+    let place = |key: &KeyRef| (!is_own(key), *key);
+    let rest = own_keys.chain(others.map(|key| key.key));
+    let rest = rest.filter(|key| after.is_none_or(|after| place(key) > place(&after)));
 
-    let alike = rest.partition_point(|it| it.is_shared == rest[0].is_shared);
-    let page = page::take(rest.iter(), limit.min(alike), |it| marker(it, own, shared));
+    let rest: Vec<KeyRef> = rest.take(limit + 1).collect();
+    let same_owner = |key: &&KeyRef| is_own(key) == is_own(&rest[0]);
+    let alike = rest.iter().take_while(same_owner).count();
+    let page = page::take(rest.iter(), limit.min(alike), |key| {
+        marker(key, own, shared)
+    });
     Ok(ListKeysResponse {
-        keys: page.items.iter().map(|it| entry(&it.key, region)).collect(),
+        keys: page.items.iter().map(|key| entry(key, region)).collect(),
         truncated: Some(page.next_marker.is_some()),
         next_marker: page.next_marker,
     })
 }
 
 /// What a marker stands for: whose keys the list has, and the last one of the page before.
-fn marker(last: &Position, own: bool, shared: bool) -> String {
-    format!("{own} {shared} {} {}", last.created.0, last.key)
+fn marker(key: &KeyRef, own: bool, shared: bool) -> String {
+    format!("{own} {shared} {key}")
 }
 
-fn position(
-    marker: &Option<String>,
-    account: AccountId,
-    own: bool,
-    shared: bool,
-) -> Result<Option<Position>, KmsError> {
+fn position(marker: &Option<String>, own: bool, shared: bool) -> Result<Option<KeyRef>, KmsError> {
     let Some(text) = page::position::<String>(marker)? else {
         return Ok(None);
     };
-    let parse = || {
-        let mut words = text.rsplit(' ');
-        let key: KeyRef = words.next()?.parse().ok()?;
-        Some(Position {
-            is_shared: key.account != account,
-            created: Timestamp(words.next()?.parse().ok()?),
-            key,
-        })
-    };
-    let last = parse().filter(|it| self::marker(it, own, shared) == text);
-    last.map(Some).ok_or_else(page::invalid_marker)
+    let key = text.rsplit(' ').next().and_then(|key| key.parse().ok());
+    let key = key.filter(|key| self::marker(key, own, shared) == text);
+    key.map(Some).ok_or_else(page::invalid_marker)
 }
 
 fn entry(key: &KeyRef, region: &Region) -> KeyListEntry {

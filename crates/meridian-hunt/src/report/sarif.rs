@@ -71,7 +71,10 @@ fn result(finding: &Finding) -> Value {
             "artifactLocation": {"uri": repository::uri(&file)},
             "region": {"startLine": line},
         }}],
-        "partialFingerprints": {"meridianFinding/v1": finding.id},
+        "partialFingerprints": {
+            "meridianFinding/v1": finding.aliases.first().unwrap_or(&finding.id),
+            "meridianFinding/v2": finding.id,
+        },
     })
 }
 

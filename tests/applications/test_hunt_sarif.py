@@ -50,7 +50,7 @@ def test_paths_start_at_the_repository_and_accepted_findings_are_left_out(tmp_pa
     described = {it["id"] for it in run["tool"]["driver"]["rules"] if it["fullDescription"]["text"]}
     assert described == {it["ruleId"] for it in run["results"]}
 
-    ids = [it["partialFingerprints"]["meridianFinding/v1"] for it in run["results"]]
+    ids = [it["partialFingerprints"]["meridianFinding/v2"] for it in run["results"]]
     (project.directory / "accepted.txt").write_text("\n".join(ids))
     sarif = sarif_of(project, "--baseline", "accepted.txt", *command, code=0)
     assert sarif["runs"][0]["results"] == []

@@ -266,11 +266,11 @@ impl Suite {
 
     /// The line that is responsible for a request.
     pub fn frame<'r>(&self, request: &'r TracedRequest) -> Option<&'r Frame> {
-        let frames = request.stack.iter().take(SITE_FRAMES);
+        let mut frames = request.stack.iter().take(SITE_FRAMES);
         frames
             .clone()
             .find(|it| !self.wrappers.contains(it))
-            .or(frames.last())
+            .or(frames.next_back())
     }
 
     fn site(&self, earlier: &[&TracedRequest], request: &TracedRequest) -> Site {

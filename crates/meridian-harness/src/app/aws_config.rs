@@ -213,7 +213,7 @@ mod tests {
         let (file, credentials) = (config.config_file("E", TEST), config.credentials_file(TEST));
         assert!(!file.contains("secret-") && !file.contains("accelerate"));
         for name in ["default", "prod", "with space", "ci"] {
-            assert!(credentials.contains(&format!("[{name}]\n{}", credential_lines("test"))));
+            assert!(credentials.contains(&format!("[{name}]\n{}", credential_lines(TEST))));
         }
         assert!(file.contains("s3 = \n  addressing_style = path\n"));
         assert!(file.ends_with("s3 = \n  endpoint_url = http://127.0.0.1:9000\n"));

@@ -82,8 +82,9 @@ def test_a_profile_delays_a_use_and_keeps_the_one_before(tmp_path, profile, minu
         cluster.advance_clock(f"{minutes - 4}m")
         assert shown() == {None}
         cluster.advance_clock("5m")
-        kms.decrypt(CiphertextBlob=ciphertext)
-        assert shown() == {"Encrypt"}
+        for _ in range(8):
+            kms.decrypt(CiphertextBlob=ciphertext)
+            assert shown() == {"Encrypt"}
         cluster.advance_clock(f"{minutes + 1}m")
         assert shown() == {"Decrypt"}
         encrypt(kms, key_id)

@@ -124,6 +124,11 @@ impl<'a> ClientCall<'a> {
         if let Plan::Reply(response) = &plan
             && operation.is_use()
         {
+            // A stale view may be from before the clock was advanced.
+            let now = match self.staleness.whole_ms {
+                Some(_) => services.node.now(&services.node.view.applied()),
+                None => now,
+            };
             for key in response.keys_used() {
                 let request_id = &self.caller.request_id;
                 services.uses.note(key, operation, now, request_id);

@@ -13,7 +13,7 @@ from test_earlier_clients import offline  # noqa: F401
 pytestmark = pytest.mark.slow
 
 APPLICATION = """
-import contextlib, unittest, boto3, moto, pytest, requests
+import contextlib, json, unittest, boto3, moto, pytest, requests
 from botocore.exceptions import ClientError
 
 @contextlib.contextmanager
@@ -27,7 +27,7 @@ s3, kms = boto3.resource("s3", "us-east-1"), boto3.client("kms", "us-east-1")
 def upload(s3, kms):
     s3.create_bucket(Bucket="orders").put_object(Key="a b", Body=b"hello")
     url = s3.meta.client.generate_presigned_url("get_object", {"Bucket": "orders", "Key": "a b"})
-    assert url.startswith("https://orders.s3.amazonaws.com/")
+    assert url.split("/")[2] == "orders.s3.amazonaws.com"
     assert requests.get(url).content == b"hello"
     assert "123456789012" in boto3.client("sqs").create_queue(QueueName="orders")["QueueUrl"]
     boto3.client("iam").create_instance_profile(InstanceProfileName="web")
@@ -119,11 +119,21 @@ with mock():
     sts = boto3.client("sts")
     key = kms.create_key()["KeyMetadata"]
     assert key["AWSAccountId"] == sts.get_caller_identity()["Account"] == "123456789012"
+    app = boto3.client("iam").create_role(RoleName="app", AssumeRolePolicyDocument="{}")["Role"]
+    policy = json.loads(kms.get_key_policy(KeyId=key["KeyId"], PolicyName="default")["Policy"])
+    policy["Statement"].append(policy["Statement"][0] | {"Principal": {"AWS": app["Arn"]}})
+    kms.put_key_policy(KeyId=key["KeyId"], PolicyName="default", Policy=json.dumps(policy))
     role = sts.assume_role(RoleArn="arn:aws:iam::111122223333:role/app", RoleSessionName="app")
     names = ("AccessKeyId", "SecretAccessKey", "SessionToken")
     other = boto3.Session(*(role["Credentials"][it] for it in names)).client("kms")
     assert other.create_key()["KeyMetadata"]["AWSAccountId"] == "111122223333"
 kms.describe_key(KeyId=key["KeyId"])
+
+# Without moto, STS is Meridian's, and a session from there keeps its identity.
+assert sts.get_caller_identity()["Account"] == "123456789012"
+role = sts.assume_role(RoleArn="arn:aws:iam::444455556666:role/app", RoleSessionName="app")
+other = boto3.Session(*(role["Credentials"][it] for it in names)).client("sts")
+assert ":444455556666:assumed-role/app/" in other.get_caller_identity()["Arn"]
 """
     run_script(UNDER_TEST, source, tmp_path)
 

@@ -1,21 +1,22 @@
 //! How many calls each fault affected, and a warning for a fault that tested nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use meridian_analysis::FaultImpact;
-use meridian_chaos::{At, Profile, short_key_name};
+use meridian_chaos::{At, short_key_name};
 use meridian_proto::v1::Fault;
 use meridian_scenario::{
-    Action, Bindings, CallEnd, Ending, Scenario, Step, StepRecord, TestEffect, TestFault, Trigger,
+    Action, Bindings, CallEnd, Ending, Step, StepRecord, TestEffect, TestFault, Trigger,
 };
 use serde::Serialize;
 
 use crate::histories::Analysis;
 use crate::missed_faults::Missed;
 use crate::plan::Plan;
+use crate::planned_faults::PlannedFaults;
 use crate::timeline::CallTriggers;
 use crate::trace::Trace;
-use crate::tracer::{FAULT_ID_PREFIX, fault_id};
+use crate::tracer::fault_id;
 
 /// One fault of the plan, or all faults of one kind that the application injected itself.
 #[derive(Clone, Debug, Serialize)]
@@ -51,32 +52,6 @@ impl FaultCounts {
         self.affected_calls += impact.affected_calls;
         self.affected_requests += impact.affected_requests;
         self.affected_attempts += impact.affected_attempts;
-    }
-}
-
-/// The faults that the run injects, as opposed to the application.
-pub(crate) struct PlannedFaults {
-    timeline_ids: BTreeSet<String>,
-}
-
-impl PlannedFaults {
-    pub fn of(scenario: &Scenario) -> PlannedFaults {
-        let ids = scenario
-            .timeline
-            .iter()
-            .filter_map(|step| match &step.action {
-                Action::Fault { fault, .. } => Some(fault.id.clone()),
-                _ => None,
-            });
-        PlannedFaults {
-            timeline_ids: ids.collect(),
-        }
-    }
-
-    pub fn contains(&self, id: &str) -> bool {
-        self.timeline_ids.contains(id)
-            || id.starts_with(FAULT_ID_PREFIX)
-            || Profile::of_fault(id).is_some()
     }
 }
 

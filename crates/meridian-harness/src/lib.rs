@@ -24,6 +24,7 @@ mod lease_server;
 mod missed_faults;
 mod missing_keys;
 mod plan;
+mod planned_faults;
 mod result;
 mod role;
 mod runner;

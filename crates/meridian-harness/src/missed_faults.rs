@@ -7,7 +7,7 @@ use meridian_analysis::Case;
 use meridian_node::CallInterceptor;
 use meridian_scenario::Scenario;
 
-use crate::fault_results::PlannedFaults;
+use crate::planned_faults::PlannedFaults;
 
 pub(crate) struct MissedFaults {
     planned: PlannedFaults,

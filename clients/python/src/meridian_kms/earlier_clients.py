@@ -91,7 +91,7 @@ class _ClientHandlers:
             return  # It is for moto.
         is_earlier = self.created_in is None or self.created_in is not self.clients.test
         endpoint = self.endpoint
-        if is_earlier and not is_pinned(context):
+        if is_earlier and not is_pinned(context["client_config"]):
             if target := self.clients.target_of(endpoint):
                 endpoint = target.cluster.endpoint
                 self.bypass_http_proxy()

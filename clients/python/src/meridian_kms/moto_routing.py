@@ -22,6 +22,8 @@ from botocore.credentials import Credentials  # type: ignore[import-untyped]
 
 # What moto puts into AWS_ACCESS_KEY_ID, in its newer and older versions.
 MOTO_ACCESS_KEYS = ("FOOBARKEY", "foobar_key")
+# Their responses depend on the keys that earlier tests have left.
+NEED_RESET = ("CreateAlias", "ListAliases", "ListKeys")
 SIGNATURE_SCOPE = re.compile(r"Credential=([^/]+)/\d+/([^/]+)/([^/]+)/")
 
 
@@ -34,34 +36,61 @@ class Router:
         identities = os.environ.get("MERIDIAN_IDENTITIES")
         self.cluster_has_identities = identities == "defined"
         self.own_services = ("kms", "sts", "iam") if self.cluster_has_identities else ("kms",)
-        # None until the first KMS request decides it, so that all keys are in one account.
+        # None until the first request decides it, so that all keys are in one account.
         self.uses_moto_account: bool | None = None if identities == "unused" else False
         self.credentials = environment_credentials()
+        self.issued_access_keys: set[str] = set()
         self.marker_file = os.environ.get("MERIDIAN_MOTO_USED")
 
     def add_client(self, client: Any) -> None:
         self.endpoints.add(os.environ.get("MERIDIAN_ENDPOINT"))
         if client.meta.endpoint_url not in self.endpoints:
             return
-        if client.meta.service_model.service_name in self.own_services:
-            client.meta.events.register_last("request-created", self.choose_credentials)
+        events, service = client.meta.events, client.meta.service_model.service_name
+        if service in self.own_services:
+            events.register_last("request-created", self.prepare_own_request)
         else:
             MockedClient(client.meta)
+        if service in ("kms", "sts", "iam") and self.uses_moto_account is not False:
+            events.register_last(
+                "before-send", functools.partial(self.use_moto_account, client.meta.config)
+            )
+            events.register("after-call", self.record_access_key)
 
-    def choose_credentials(self, request: Any, **_: object) -> None:
+    def prepare_own_request(self, request: Any, operation_name: str, **_: object) -> None:
         scope = SIGNATURE_SCOPE.search(request.headers.get("Authorization", ""))
-        if not scope or is_pinned(request.context):
+        if not scope or is_pinned(request.context.get("client_config")):
             return
         access_key, region, service = scope.groups()
+        if self.marker_file and operation_name in NEED_RESET and is_moto_active():
+            self.create_marker_file(self.marker_file)
+        if self.cluster_has_identities and access_key in MOTO_ACCESS_KEYS:
+            sign(request, self.credentials, service, region)
+
+    def use_moto_account(self, config: Any, request: Any, **_: object) -> None:
+        """Such a cluster checks no signature, and an access key of 12 digits is an account."""
         if self.uses_moto_account is None:
             self.uses_moto_account = is_moto_active()
-        if self.marker_file and is_moto_active():
-            self.create_marker_file(self.marker_file)
-        # An access key of twelve digits selects that account.
-        if self.uses_moto_account and not re.fullmatch(r"\d{12}", access_key):
-            sign(request, Credentials(moto_account(access_key), "test"), service, region)
-        elif self.cluster_has_identities and access_key in MOTO_ACCESS_KEYS:
-            sign(request, self.credentials, service, region)
+        if not self.uses_moto_account or is_pinned(config):
+            return
+        header = request.headers.get("Authorization", "")
+        header = header.decode() if isinstance(header, bytes) else header
+        scope = SIGNATURE_SCOPE.search(header)
+        if (
+            scope
+            and scope[1] not in self.issued_access_keys
+            and not re.fullmatch(r"\d{12}", scope[1])
+        ):
+            start, end = scope.span(1)
+            request.headers["Authorization"] = (
+                header[:start] + moto_account(scope[1]) + header[end:]
+            )
+            request.headers.pop("X-Amz-Security-Token", None)
+
+    def record_access_key(self, http_response: Any, parsed: Any, **_: object) -> None:
+        issued = parsed.get("Credentials") or parsed.get("AccessKey")
+        if issued and str(http_response.url).rstrip("/") in self.endpoints:
+            self.issued_access_keys.add(issued["AccessKeyId"])
 
     def create_marker_file(self, path: str) -> None:
         self.marker_file = None
@@ -74,6 +103,7 @@ class MockedClient:
 
     def __init__(self, meta: Any) -> None:
         self.endpoint = urlsplit(meta.endpoint_url)
+        self.config = meta.config
         self.path_style = (meta.config.s3 or {}).get("addressing_style") == "path"
         self.has_used_aws_host = False
         service = meta.service_model.service_id.hyphenize()
@@ -81,8 +111,8 @@ class MockedClient:
         meta.events.register_last("before-send", self.restore_endpoint)
         meta.events.register_first(f"before-endpoint-resolution.{service}", self.use_aws_host)
 
-    def use_aws_host(self, builtins: Any, context: Any, **_: object) -> None:
-        if is_moto_active() and not is_pinned(context):
+    def use_aws_host(self, builtins: Any, **_: object) -> None:
+        if is_moto_active() and not is_pinned(self.config):
             self.has_used_aws_host = True
             builtins["SDK::Endpoint"] = None
             builtins["AWS::S3::ForcePathStyle"] = self.path_style
@@ -111,8 +141,8 @@ def pin(client: Any) -> None:
     client.meta.config._meridian_pinned = True
 
 
-def is_pinned(context: Any) -> bool:
-    return hasattr(context.get("client_config"), "_meridian_pinned")
+def is_pinned(config: Any) -> bool:
+    return hasattr(config, "_meridian_pinned")
 
 
 def environment_credentials() -> Any:

@@ -55,6 +55,8 @@ def test_requests_to_sts_alone_are_named(tmp_path):
         ("a.ts", "new KMSClient({endpoint: 'http://localhost:8099'})", "--listen 8099"),
         (".env.test", "AWS=http://127.0.0.1:4566", "--listen 4566"),
         ("a.go", '"github.com/aws/aws-sdk-go/service/kms"', "--as-aws"),
+        ("a.yml", "image: nsmithuk/local-kms", "--default-account 111122223333 --profile instant"),
+        ("a.yml", "image: motoserver/moto", "--default-account 123456789012"),
         ("a.js", "mockClient(KMSClient)", "mocks the KMS client"),
     ],
 )

@@ -101,3 +101,24 @@ def test_nothing_is_written_if_no_key_is_missing(tmp_path):
     finished = meridian_test("--write-seed-file=k.yaml", *source, cwd=tmp_path)
     assert "--write-seed-file wrote nothing" in finished.stderr
     assert (finished.returncode, list(tmp_path.iterdir())) == (0, [])
+
+
+def test_a_suite_that_skips_without_its_key_gets_it(tmp_path):
+    probe = "if 'KeyMetadata' in kms('DescribeKey', KeyId='alias/a'): "
+    source = program(probe + ENCRYPT.format("a"))
+    assert "write a seed file" in meridian_test(*source, cwd=tmp_path).stderr
+    result = result_of("--write-seed-file=k.yaml", *source, cwd=tmp_path)
+    assert result["application"]["answered"] == 2
+
+
+@pytest.mark.slow
+def test_specs_are_tried_for_code_that_checks_the_public_key(tmp_path):
+    source = """
+a, b = (kms("GetPublicKey", KeyId=f"alias/{it}") for it in "ab")
+assert a["KeySpec"] == "ECC_SECG_P256K1"
+kms("Sign", KeyId="alias/a", Message="eA==", SigningAlgorithm="ECDSA_SHA_256")
+assert b["KeyUsage"] == "ENCRYPT_DECRYPT"
+"""
+    result_of("--write-seed-file=k.yaml", *program(source), cwd=tmp_path)
+    keys = yaml.safe_load((tmp_path / "k.yaml").read_text())["keys"]
+    assert [it["spec"] for it in keys] == ["ECC_SECG_P256K1", "RSA_2048"]

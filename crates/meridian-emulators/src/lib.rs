@@ -16,7 +16,7 @@ use futures::future::BoxFuture;
 use meridian_api::{AdminError, OtherServices};
 use meridian_proto::v1::Fault;
 
-pub use settings::{Emulator, Settings};
+pub use settings::{Emulator, LOCAL_KMS_ACCOUNT, MOTO_ACCOUNT, Settings};
 
 /// The cluster behind the routes of this crate.
 pub trait Backend: Send + Sync {

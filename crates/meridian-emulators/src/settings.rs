@@ -16,6 +16,11 @@ const INIT_DIRECTORIES: [&str; 2] = [
 
 const ACCOUNT: &str = "an account ID of 12 digits";
 
+/// The default account of moto.
+pub const MOTO_ACCOUNT: &str = "123456789012";
+/// The default account of local-kms.
+pub const LOCAL_KMS_ACCOUNT: &str = "111122223333";
+
 /// An emulator whose place Meridian can take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Emulator {
@@ -79,7 +84,7 @@ impl Emulator {
             Emulator::Localstack => settings.read_localstack()?,
             Emulator::Moto => {
                 let account = variable("MOTO_ACCOUNT_ID", ACCOUNT)?;
-                settings.account = account.unwrap_or("123456789012".parse()?);
+                settings.account = account.unwrap_or(MOTO_ACCOUNT.parse()?);
             }
             Emulator::LocalKms => settings.read_local_kms()?,
         }
@@ -127,7 +132,7 @@ impl Settings {
 
     fn read_local_kms(&mut self) -> anyhow::Result<()> {
         let account = self.kms_variable("ACCOUNT_ID", ACCOUNT, |_| true)?;
-        self.account = account.unwrap_or("111122223333".parse()?);
+        self.account = account.unwrap_or(LOCAL_KMS_ACCOUNT.parse()?);
         let region = self.kms_variable("REGION", "a region name", |_| true)?;
         self.region = Some(region.unwrap_or("eu-west-2".parse()?));
         let seed_file = self.kms_variable::<PathBuf>("SEED_PATH", "a file", |it| it.is_file())?;

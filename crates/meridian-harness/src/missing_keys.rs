@@ -36,14 +36,31 @@ impl RunResult {
         counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
     }
 
-    /// If the command failed: the key IDs and aliases that it used, and that never existed.
+    /// The command failed, or none of its requests succeeded, as in a suite that skips the tests
+    /// whose keys it does not find.
+    pub fn may_lack_keys(&self) -> bool {
+        self.command_failure().is_some() || self.application.answered == 0
+    }
+
+    /// Orders runs of one command by how far it got.
+    pub fn progress(&self) -> (bool, usize, usize) {
+        let tests = self.trace.tests.values();
+        let passed = tests.filter(|it| it.outcome == Some(TestOutcome::Passed));
+        (
+            self.command_failure().is_none(),
+            passed.count(),
+            self.application.answered,
+        )
+    }
+
+    /// If the command may lack keys: the key IDs and aliases that it used, and that never existed.
     pub fn missing_keys(&self) -> BTreeSet<&str> {
         let requests = self
             .intended_key_requests()
             .filter(|it| self.lacked_key_of(it));
-        match self.command_failure() {
-            Some(_) => requests.map(|it| it.name.as_str()).collect(),
-            None => BTreeSet::new(),
+        match self.may_lack_keys() {
+            true => requests.map(|it| it.name.as_str()).collect(),
+            false => BTreeSet::new(),
         }
     }
 
@@ -60,6 +77,12 @@ impl RunResult {
 
     /// Leaves out the failed requests of tests that passed, since those expect their error.
     pub(crate) fn intended_key_requests(&self) -> impl Iterator<Item = &KeyRequest> {
+        let passed = self.requests_of_passed_tests();
+        let requests = self.traffic.key_requests.iter();
+        requests.filter(move |it| !(it.has_failed && passed.contains(&it.request_id)))
+    }
+
+    pub(crate) fn requests_of_passed_tests(&self) -> BTreeSet<&String> {
         let passed = self.trace.requests.iter().filter(|request| {
             let test = request
                 .scope
@@ -68,12 +91,10 @@ impl RunResult {
                 .and_then(|it| self.trace.tests.get(it));
             !request.scope.shared && test.is_some_and(|it| it.outcome == Some(TestOutcome::Passed))
         });
-        let passed: BTreeSet<_> = passed
+        passed
             .flat_map(|it| &it.attempts)
             .map(|it| &it.request_id)
-            .collect();
-        let requests = self.traffic.key_requests.iter();
-        requests.filter(move |it| !(it.has_failed && passed.contains(&it.request_id)))
+            .collect()
     }
 
     /// Whether the key never existed in any region, and a seed file can have it.

@@ -14,11 +14,21 @@ use meridian_scenario::seed::derived_key_id;
 use crate::result::RunResult;
 use crate::traffic::KeyRequest;
 
-#[derive(Default)]
+/// What a public key may have to be, the likeliest first.
+const PUBLIC_KEY_KINDS: [(KeyUsage, &str); 5] = [
+    (KeyUsage::SignVerify, "RSA_2048"),
+    (KeyUsage::EncryptDecrypt, "RSA_2048"),
+    (KeyUsage::SignVerify, "ECC_SECG_P256K1"),
+    (KeyUsage::SignVerify, "ECC_NIST_P384"),
+    (KeyUsage::SignVerify, "ECC_NIST_P521"),
+];
+
+#[derive(Clone, Default)]
 pub struct SeedDraft {
     keys: Vec<DraftKey>,
 }
 
+#[derive(Clone)]
 struct DraftKey {
     /// A key ID or an alias name.
     name: String,
@@ -28,6 +38,8 @@ struct DraftKey {
     callers: BTreeSet<AccountId>,
     /// What requests have implied, and how many of them.
     kinds: Vec<(Kind, usize)>,
+    /// Overrides them, because the command got further with it.
+    tried_kind: Option<Kind>,
     operations: BTreeSet<&'static str>,
 }
 
@@ -42,6 +54,32 @@ impl SeedDraft {
         let requests = run.traffic.key_requests.iter();
         let used: BTreeSet<_> = requests.map(|it| it.name.as_str()).collect();
         self.keys.retain(|it| used.contains(it.name.as_str()));
+    }
+
+    /// Drafts with another spec for one key, if code that failed in this run has read its public key.
+    /// Such code may reject the key before it sends a request that implies a spec.
+    pub fn with_other_specs(&self, index: usize, run: &RunResult) -> Vec<SeedDraft> {
+        let (key, passed) = (&self.keys[index], run.requests_of_passed_tests());
+        let names = [key.name.clone(), key.id().to_string()];
+        let was_read = run.traffic.key_requests.iter().any(|it| {
+            it.operation == Operation::GetPublicKey
+                && names.contains(&it.name)
+                && !passed.contains(&it.request_id)
+        });
+        if !was_read || run.command_failure().is_none() {
+            return Vec::new();
+        }
+        let kinds = PUBLIC_KEY_KINDS.map(|(usage, spec)| Kind::of(usage, Some(spec)));
+        let with_kind = |kind| {
+            let mut draft = self.clone();
+            draft.keys[index].tried_kind = Some(kind);
+            draft
+        };
+        kinds
+            .into_iter()
+            .filter(|it| *it != key.kind())
+            .map(with_kind)
+            .collect()
     }
 
     /// Adds the keys that were missing in a run with this draft, and what it shows of the others.
@@ -72,6 +110,7 @@ impl DraftKey {
             regions: vec![request.region().clone()],
             callers: BTreeSet::from([request.account()]),
             kinds: Vec::new(),
+            tried_kind: None,
             operations: BTreeSet::new(),
         }
     }
@@ -119,6 +158,9 @@ impl DraftKey {
 
     /// The kind that most requests imply, and of several such the first.
     fn kind(&self) -> Kind {
+        if let Some(kind) = self.tried_kind {
+            return kind;
+        }
         match self.kinds.iter().rev().max_by_key(|it| it.1) {
             Some((kind, _)) => *kind,
             None if self.was_asked(Operation::GetPublicKey) => Kind::of(KeyUsage::SignVerify, None),

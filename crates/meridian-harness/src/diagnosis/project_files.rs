@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 
+use meridian_emulators::{LOCAL_KMS_ACCOUNT, MOTO_ACCOUNT};
 use meridian_escape::terminal;
 
 use crate::app::project_file;
@@ -57,7 +58,12 @@ const LOOPBACK_HOSTS: [&str; 4] = [
     "localhost.localstack.cloud:",
 ];
 
-const PATTERNS: [(&str, Hint); 10] = [
+const PATTERNS: [(&str, Hint); 12] = [
+    (
+        "nsmithuk/local-kms",
+        Hint::Emulator("local-kms", LOCAL_KMS_ACCOUNT),
+    ),
+    ("motoserver/moto", Hint::Emulator("moto", MOTO_ACCOUNT)),
     (
         "github.com/aws/aws-sdk-go/service/kms\"",
         Hint::OldSdk("Go v1"),
@@ -77,6 +83,8 @@ const PATTERNS: [(&str, Hint); 10] = [
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Hint {
     FixedPort(u16),
+    /// Its name and its account.
+    Emulator(&'static str, &'static str),
     OwnEmulator,
     OldSdk(&'static str),
     Mock,
@@ -104,6 +112,7 @@ impl Hint {
     fn text(self) -> String {
         match self {
             Hint::FixedPort(port) => format!("has a fixed endpoint; if the tests use it for KMS, add --listen {port}"),
+            Hint::Emulator(name, account) => format!("runs {name}, which has its own account and no stale reads; for the same, add --default-account {account} --profile instant"),
             Hint::OwnEmulator => "starts an emulator of its own; to test with Meridian, use the URL in AWS_ENDPOINT_URL_KMS instead".into(),
             Hint::OldSdk(name) => format!("uses the AWS SDK for {name}, which ignores AWS_ENDPOINT_URL_KMS; unless the code sets an endpoint, add --as-aws"),
             Hint::Mock => "mocks the KMS client, so its tests send no request".into(),
@@ -121,7 +130,9 @@ pub(super) fn hints(root: &Path, port: Option<u16>, as_aws: bool) -> Vec<String>
         if bytes > BYTES_MAX {
             break;
         }
-        let is_about_kms = ["kms", "Kms", "KMS"].iter().any(|it| text.contains(it));
+        let is_about_kms = ["kms", "Kms", "KMS", "motoserver"]
+            .iter()
+            .any(|it| text.contains(it));
         if !is_about_kms
             && !EMULATOR_PORTS
                 .iter()
@@ -141,7 +152,7 @@ pub(super) fn hints(root: &Path, port: Option<u16>, as_aws: bool) -> Vec<String>
     places.retain(|hint, _| match hint {
         Hint::FixedPort(it) => Some(*it) != port,
         Hint::OldSdk(_) => !as_aws,
-        Hint::OwnEmulator | Hint::Mock => true,
+        Hint::Emulator(..) | Hint::OwnEmulator | Hint::Mock => true,
     });
     let places = places.iter().take(HINTS_MAX);
     places
@@ -161,7 +172,8 @@ fn source_files(root: &Path) -> Vec<PathBuf> {
         for entry in entries {
             let name = entry.file_name().to_string_lossy().into_owned();
             if entry.file_type().is_ok_and(|it| it.is_dir()) {
-                if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
+                let is_hidden = name.starts_with('.') && name != ".github";
+                if !is_hidden && !SKIPPED_FOLDERS.contains(&name.as_str()) {
                     folders.push_back(entry.path());
                 }
             } else if name.split('.').skip(1).any(|it| EXTENSIONS.contains(&it)) {

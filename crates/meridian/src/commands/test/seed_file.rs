@@ -116,6 +116,7 @@ async fn draft(
     let text = |draft: &SeedDraft| draft.text(base.unwrap_or(EMPTY));
     // Fails before the first run if no key can be added.
     text(&draft)?;
+    let mut requests_if_skipping = None;
     for number in 1..=RUNS_MAX {
         let keys = counted(draft.key_count(), "key");
         console.say(dim(&format!(
@@ -123,7 +124,14 @@ async fn draft(
         )));
         let result = run(args, &plugins, &control).await?;
         draft.remove_unused(&result);
-        if result.command_failure().is_none() {
+        let requests = result.application.requests;
+        if draft.key_count() == 0 && result.command_failure().is_none() {
+            requests_if_skipping = Some(requests);
+        } else if requests_if_skipping.is_some_and(|it| requests <= it) {
+            // It passed without the keys, and does nothing more with them.
+            return Ok(SeedDraft::default());
+        }
+        if !result.may_lack_keys() {
             return Ok(draft);
         }
         if base.is_none() && set_implied_flags(args, &result) {
@@ -132,13 +140,16 @@ async fn draft(
             continue;
         }
         let used = text(&draft)?;
-        if last_used.as_ref() == Some(&used) {
-            return Ok(draft);
+        if last_used.as_ref() != Some(&used) {
+            draft.learn(&result);
         }
-        draft.learn(&result);
         let next = text(&draft)?;
         if next == used {
-            return Ok(draft);
+            let run_with = async |draft: &SeedDraft| {
+                std::fs::write(file, &*text(draft)?)?;
+                run(args, &plugins, &control).await
+            };
+            return try_other_specs(draft, result, RUNS_MAX - number, run_with).await;
         }
         last_used = Some(used);
         std::fs::write(file, &*next).with_context(|| format!("writing {}", file.display()))?;
@@ -147,6 +158,32 @@ async fn draft(
     warn_once(&format!(
         "keys were still missing after {RUNS_MAX} runs: to go on, pass the file as --seed-file and write another"
     ));
+    Ok(draft)
+}
+
+/// Gives each key the first other spec with which the command gets further than in `best`.
+async fn try_other_specs(
+    mut draft: SeedDraft,
+    mut best: RunResult,
+    mut runs_left: usize,
+    run_with: impl AsyncFn(&SeedDraft) -> anyhow::Result<RunResult>,
+) -> anyhow::Result<SeedDraft> {
+    for index in 0..draft.key_count() {
+        for other in draft
+            .with_other_specs(index, &best)
+            .into_iter()
+            .take(runs_left)
+        {
+            runs_left -= 1;
+            let line = format!("trying another spec for key {}", index + 1);
+            Console::beside_a_program().say(dim(&line));
+            let result = run_with(&other).await?;
+            if result.progress() > best.progress() {
+                (draft, best) = (other, result);
+                break;
+            }
+        }
+    }
     Ok(draft)
 }
 

@@ -121,7 +121,7 @@ with mock():
     assert key["AWSAccountId"] == sts.get_caller_identity()["Account"] == "123456789012"
     app = boto3.client("iam").create_role(RoleName="app", AssumeRolePolicyDocument="{}")["Role"]
     policy = json.loads(kms.get_key_policy(KeyId=key["KeyId"], PolicyName="default")["Policy"])
-    policy["Statement"].append(policy["Statement"][0] | {"Principal": {"AWS": app["Arn"]}})
+    policy["Statement"][0]["Principal"]["AWS"] = ["123456789012", app["Arn"]]
     kms.put_key_policy(KeyId=key["KeyId"], PolicyName="default", Policy=json.dumps(policy))
     role = sts.assume_role(RoleArn="arn:aws:iam::111122223333:role/app", RoleSessionName="app")
     names = ("AccessKeyId", "SecretAccessKey", "SessionToken")
@@ -129,11 +129,12 @@ with mock():
     assert other.create_key()["KeyMetadata"]["AWSAccountId"] == "111122223333"
 kms.describe_key(KeyId=key["KeyId"])
 
-# Without moto, STS is Meridian's, and a session from there keeps its identity.
+# Without moto, STS and IAM are Meridian's, and a user from there keeps its identity.
 assert sts.get_caller_identity()["Account"] == "123456789012"
-role = sts.assume_role(RoleArn="arn:aws:iam::444455556666:role/app", RoleSessionName="app")
-other = boto3.Session(*(role["Credentials"][it] for it in names)).client("sts")
-assert ":444455556666:assumed-role/app/" in other.get_caller_identity()["Arn"]
+boto3.client("iam").create_user(UserName="app")
+issued = boto3.client("iam").create_access_key(UserName="app")["AccessKey"]
+other = boto3.Session(issued["AccessKeyId"], issued["SecretAccessKey"]).client("sts")
+assert other.get_caller_identity()["Arn"] == "arn:aws:iam::123456789012:user/app"
 """
     run_script(UNDER_TEST, source, tmp_path)
 

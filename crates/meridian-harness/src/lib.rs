@@ -26,6 +26,7 @@ mod missed_faults;
 mod missing_keys;
 mod operator;
 mod plan;
+mod planned_faults;
 mod result;
 mod role;
 mod runner;

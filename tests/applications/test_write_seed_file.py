@@ -1,4 +1,4 @@
-"""`--write-seed-file` gives a suite that was written for a real account the keys that it expects."""
+"""`--write-seed-file` gives a suite for a real account the keys that it expects."""
 
 import re
 

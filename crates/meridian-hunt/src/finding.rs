@@ -160,11 +160,12 @@ impl Finding {
         let error = self.kind.map(|_| ("error", self.failure.clone()));
         let mut details = vec![("call", self.call())];
         if self.path.len() > 1 {
-            let steps: Vec<_> = self
+            let mut steps: Vec<_> = self
                 .path
                 .iter()
                 .map(|it| format!("{} ({it})", it.function))
                 .collect();
+            steps.dedup();
             details.push(("path", steps.join(" > ")));
         }
         details.extend(test.into_iter().chain(error));

@@ -137,7 +137,11 @@ impl<'a> Evidence<'a> {
         let mut problem = self.problem(refined, blamed, fatal, in_fixture, error);
         problem.released_id = self.released_id(rule, blamed, fatal, in_fixture);
         problem.is_silent |= named.is_none() && category(&failure) == Some(Category::Assertion);
-        let retries_forever = unhandled.is_some() && self.run.was_stopped_in(&self.faults[0].test);
+        let polls_under_fault = requests
+            .last()
+            .is_some_and(|it| !it.faults.is_empty() && !std::ptr::eq(*it, requests[0]));
+        let retries_forever = (unhandled.is_some() || polls_under_fault)
+            && self.run.was_stopped_in(&self.faults[0].test);
         let has_reported = refined == Rule::GivesUp && failure.returned.is_some();
         problem.is_direct = (named.is_some() || retries_forever || has_reported)
             && (!fatal.faults.is_empty() || !self.suite.expects_error_of(fatal));

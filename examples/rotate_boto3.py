@@ -170,7 +170,7 @@ class ImportedKeys:
             listed = self.paginate(self.primary, "list_keys", "Keys")
             for key in {it["KeyId"] for it in listed} - checked:
                 if self.describe(self.primary, key)["Description"] == description:
-                    return key
+                    return str(key)
                 checked.add(key)
             time.sleep(0.5)
         return None

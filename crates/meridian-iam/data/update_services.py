@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from botocore.loaders import Loader
+from botocore.loaders import Loader  # type: ignore[import-untyped]
 
 HERE = Path(__file__).parent
 POLICIES = HERE / "../../meridian-kms/data/aws_managed_policies.txt"

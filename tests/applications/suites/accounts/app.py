@@ -41,9 +41,11 @@ def key_states():
 
 
 def encrypt(key, handled):
+    if REPAIRED:
+        handled = (ClientError, BotoCoreError)
     try:
         return us.encrypt(KeyId=key, Plaintext=b"1")
-    except (ClientError, BotoCoreError) if REPAIRED else handled:
+    except handled:
         return eu.encrypt(KeyId=key, Plaintext=b"1")
 
 

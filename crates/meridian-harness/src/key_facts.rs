@@ -56,7 +56,10 @@ pub(crate) fn key_facts(
             .filter(|it| it != region)
             .collect(),
         is_imported: shared.origin == Origin::External,
-        can_rotate: shared.origin == Origin::AwsKms && is_customers_symmetric,
+        can_rotate: shared.origin == Origin::AwsKms
+            && is_customers_symmetric
+            && shared.rotation.is_none()
+            && enabled().any(|it| it.0 == shared.primary),
         is_steady: is_customers_symmetric
             && enabled().count() == regions_of(found).count()
             && shared.rotation.is_none()

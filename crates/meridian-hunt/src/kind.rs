@@ -147,11 +147,12 @@ impl Kind {
 
     /// Whether it is tried in fixtures, where a failure is only a warning. Nearly every fixture gives
     /// up under the others.
-    pub(crate) fn applies_to_fixtures(self) -> bool {
-        matches!(
-            self,
-            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers | Kind::Deadlines
-        )
+    pub(crate) fn applies_to_fixtures(self, is_test_code: bool) -> bool {
+        match self {
+            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers => true,
+            Kind::Deadlines | Kind::RareStaleness => !is_test_code,
+            _ => false,
+        }
     }
 
     /// The kinds that `--only` selects.

@@ -93,8 +93,10 @@ impl Plan {
         };
         for requests in by_test(calm).values() {
             for call in suite.calls(requests) {
-                let applies =
-                    |it: &&Kind| it.applies_to_fixtures() || !suite.is_in_fixture(call.request);
+                let applies = |it: &&Kind| {
+                    it.applies_to_fixtures(call.request.is_from_test_code())
+                        || !suite.is_in_fixture(call.request)
+                };
                 for &kind in kinds.iter().filter(applies) {
                     for variant in rules::variants(kind, &call, suite) {
                         plan.add(kind, variant, None, &call, suite);

@@ -66,7 +66,7 @@ pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
         Kind::SlowRegions => lag::slow_regions(call),
         Kind::RareStaleness => lag::rare_staleness(call),
         Kind::Rotations => operator::rotations(call),
-        Kind::OperatorChanges => operator::changes(call),
+        Kind::OperatorChanges => operator::changes(call, suite),
         Kind::DisabledKeys => operator::disabled_keys(call, suite),
         Kind::ExpiredMaterial => deadlines::expired_material(call, suite),
         Kind::ShortPages => contract::short_pages(call),

@@ -5,7 +5,7 @@ use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use meridian_harness::trace::{AttemptEnd, Frame, Trace, TracedRequest};
-use meridian_kms::{Operation, RegionName};
+use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
 
 /// The ID of a test. Nothing stands for the command as a whole.
@@ -122,8 +122,10 @@ pub struct Suite {
     signatures: BTreeMap<TestId, u64>,
     /// The call paths that get an error without any fault, so that their result can mean "no".
     paths_with_errors: BTreeSet<u64>,
-    /// The tests that replicate a key or import into it, and then choose the region that they verify.
-    verifies_replicas: BTreeSet<TestId>,
+    /// The keys that the application itself has replicated.
+    managed_keys: BTreeSet<KeyRef>,
+    /// The tests that use such a key in one of its replicas without any fault.
+    choose_regions: BTreeSet<TestId>,
     /// Lines that pass on any operation, such as that of a retry helper. Their callers are the sites.
     wrappers: BTreeSet<Frame>,
     sites: BTreeSet<(TestId, Site, Vec<Frame>, RegionName)>,
@@ -190,7 +192,16 @@ pub fn shapes<'a>(requests: impl Iterator<Item = &'a TracedRequest>) -> u64 {
 
 impl Suite {
     pub fn of(calm: &Trace) -> Suite {
+        let spreads_key = |it: &&TracedRequest| {
+            !it.is_from_test_code() && it.kms_operation() == Some(Operation::ReplicateKey)
+        };
         let mut suite = Suite {
+            managed_keys: calm
+                .requests
+                .iter()
+                .filter(spreads_key)
+                .filter_map(|it| it.key)
+                .collect(),
             has_tests: !calm.tests.is_empty(),
             wrappers: wrappers(&calm.requests),
             ..Suite::default()
@@ -232,12 +243,16 @@ impl Suite {
                     regions.extend(&request.target_region);
                     regions.extend(request.key_facts.iter().flat_map(|it| &it.others));
                 }
-                let spreads_key = matches!(
-                    request.kms_operation(),
-                    Some(Operation::ReplicateKey | Operation::ImportKeyMaterial)
-                );
-                if spreads_key && !suite.is_in_fixture(request) && !request.is_from_test_code() {
-                    suite.verifies_replicas.insert(test.clone());
+                let is_replica = request
+                    .key_facts
+                    .as_ref()
+                    .is_some_and(|it| it.primary != request.region);
+                if is_replica
+                    && is_use(request)
+                    && !request.is_from_test_code()
+                    && suite.manages_key_of(request)
+                {
+                    suite.choose_regions.insert(test.clone());
                 }
             }
         }
@@ -255,13 +270,17 @@ impl Suite {
             .contains(&hash((request.path(), &request.operation)))
     }
 
-    /// Whether a request goes to a replica that its test has just set up, which is its purpose.
-    pub fn verifies_replica(&self, request: &TracedRequest) -> bool {
-        self.verifies_replicas.contains(&request.scope.test)
-            && request
-                .key_facts
-                .as_ref()
-                .is_some_and(|it| it.primary != request.region)
+    /// For a request of the calm run: whether the application has laid out the key's regions itself.
+    pub fn manages_key_of(&self, request: &TracedRequest) -> bool {
+        request
+            .key
+            .is_some_and(|it| self.managed_keys.contains(&it))
+    }
+
+    /// Whether the test checks replicas that its application has set up. It then means each region
+    /// that it calls.
+    pub fn chooses_regions(&self, test: &TestId) -> bool {
+        self.choose_regions.contains(test)
     }
 
     /// The line that is responsible for a request.

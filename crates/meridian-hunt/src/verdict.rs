@@ -251,13 +251,16 @@ impl<'a> Evidence<'a> {
             TestEffect::Operator(action) if rule != Rule::Rotation => Some(format!("{action:?}")),
             _ => None,
         };
+        let is_chosen = rule == Rule::NoFailover && self.suite.chooses_regions(&fatal.scope.test);
         let qualifiers = [
+            is_chosen.then_some("chosen region"),
             in_fixture.then_some("fixture"),
             self.is_rare.then_some("rare"),
             action.as_deref(),
         ];
         let qualifiers: Vec<_> = qualifiers.into_iter().flatten().collect();
         let is_warning = in_fixture
+            || is_chosen
             || self.is_rare
             || matches!(rule, Rule::GivesUp | Rule::KeyLeftOver | Rule::Undecided);
         Problem {

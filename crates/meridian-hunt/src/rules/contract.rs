@@ -28,22 +28,36 @@ pub(super) fn short_pages(call: &Call<'_>) -> Vec<Variant> {
 /// One of the keys that the application goes through after a list is denied, or gone.
 pub(super) fn unreadable_keys(call: &Call<'_>) -> Vec<Variant> {
     let request = call.request;
-    let before = || {
-        call.same_call()
-            .take_while(|it| !std::ptr::eq(*it, request))
-    };
-    let follows = |list| before().any(|it| it.kms_operation() == Some(list) && it.key.is_none());
-    let is_listed = follows(Operation::ListKeys) || follows(Operation::ListAliases);
-    let inspects = call.succeeded() && !is_write(request) && !is_use(request);
-    if !is_listed || !inspects || !call.later().any(|it| is_next_key(request, it)) {
+    if !call.succeeded() || is_write(request) || is_use(request) {
         return Vec::new();
     }
+    // Only the first key of a loop, so that others are left to go on with.
+    let before = call
+        .same_call()
+        .take_while(|it| !std::ptr::eq(*it, request));
+    let list = before
+        .filter(|it| lists_keys(it) || is_next_key(it, request))
+        .last();
+    let mut in_loop = call.later().take_while(|it| !lists_keys(it));
+    let (Some(list), true) = (
+        list.filter(|it| lists_keys(it)),
+        in_loop.any(|it| is_next_key(request, it)),
+    ) else {
+        return Vec::new();
+    };
     let variant = |code| Variant::new(code, call.fault(refuse(code, 1)));
     // Aliases are usually filtered down to the application's own, and keys seldom vanish.
     vec![
-        variant(DENIED).rare_if(!follows(Operation::ListKeys)),
+        variant(DENIED).rare_if(list.kms_operation() != Some(Operation::ListKeys)),
         variant(NOT_FOUND).rare_if(true).secondary(),
     ]
+}
+
+fn lists_keys(request: &TracedRequest) -> bool {
+    matches!(
+        request.kms_operation(),
+        Some(Operation::ListKeys | Operation::ListAliases)
+    ) && request.key.is_none()
 }
 
 /// Whether the same code goes on to another key.

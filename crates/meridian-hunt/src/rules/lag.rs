@@ -18,8 +18,8 @@ const LAG_MS: i64 = 3_000;
 pub const STALE_READS: usize = 3;
 /// The lag for an application that has slept through the usual one.
 const LONG_LAG: Span = Span::of_ms(20_000);
-/// How many reads of a new key or alias can still miss it after a fresh one.
-const LATE_READS_MAX: usize = 12;
+/// How many reads after a write can still miss it although one was fresh.
+const LATE_READS_MAX: usize = 8;
 /// How much later than the primary a replica switches to new material.
 const SWITCH_LAG_MS: i64 = 1_500;
 
@@ -67,16 +67,22 @@ pub fn extend(fault: &mut TestFault) -> bool {
     fault.lasting.is_some() && fault.lasting.replace(LONG_LAG) != Some(LONG_LAG)
 }
 
+/// Parts that one write changes appear together.
+fn changed_part(write: &TracedRequest) -> Option<Part> {
+    match Vec::from_iter(&write.effect.parts)[..] {
+        [] => None,
+        [only] => Some(*only),
+        _ => Some(Part::Whole),
+    }
+}
+
 pub fn late_reads(call: &Call<'_>) -> Vec<Variant> {
     let write = call.request;
     if write.kms_operation().is_none() {
         return late_principals(call);
     }
-    // Parts that one write changes appear together.
-    let part = match Vec::from_iter(&write.effect.parts)[..] {
-        [] => return Vec::new(),
-        [only] => *only,
-        _ => Part::Whole,
+    let Some(part) = changed_part(write) else {
+        return Vec::new();
     };
     let fault = TestFault {
         lasting: Some(Span::of_ms(LAG_MS)),
@@ -109,7 +115,7 @@ fn late_principals(call: &Call<'_>) -> Vec<Variant> {
     call.later().map(stale).collect()
 }
 
-/// A write misses a new key, or a read misses a new key or alias that an earlier one has seen.
+/// A write misses a new key, or a read misses a change that an earlier one has seen.
 pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     let (request, mut variants) = (call.request, Vec::new());
     if !call.succeeded() {
@@ -127,10 +133,11 @@ pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     {
         variants.push(Variant::new("write", call.fault(refuse(NOT_FOUND, 1))).rare_if(true));
     }
-    let part = match request.kms_operation() {
-        Some(Operation::CreateKey) => Part::Whole,
-        Some(Operation::CreateAlias) => Part::Alias,
-        _ => return variants,
+    // These decide whether a key can be found and used.
+    let Some(part @ (Part::Whole | Part::Alias | Part::KeyState | Part::Materials)) =
+        changed_part(request)
+    else {
+        return variants;
     };
     let reads = call.later().filter(|it| it.reads_change(part, request));
     for (skip, read) in reads.enumerate().take(LATE_READS_MAX).skip(1) {

@@ -66,7 +66,7 @@ pub(super) fn rotations(call: &Call<'_>) -> Vec<Variant> {
 
 /// These happen between two calls into the application. No code can notice a change between its own
 /// check and its next request.
-pub(super) fn changes(call: &Call<'_>) -> Vec<Variant> {
+pub(super) fn changes(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     use OperatorAction::{AddReplica, LeavePending, MoveAliases, MovePrimary, RotateImported};
     let request = call.request;
     let Some(facts) = request.key_facts.as_ref().filter(|it| it.is_steady) else {
@@ -79,10 +79,7 @@ pub(super) fn changes(call: &Call<'_>) -> Vec<Variant> {
         && !facts.others.is_empty()
         && on_key().any(|it| is_write(it) || it.region != request.region);
     // An application that has laid out the regions itself may rely on them.
-    let owns_regions = manages_key(
-        call,
-        &[Operation::ReplicateKey, Operation::UpdatePrimaryRegion],
-    );
+    let owns_regions = suite.manages_key_of(request);
     let decrypts_by_alias = (request.by_alias && decrypts(request))
         || (is_first && on_key().any(decrypts) && on_key().any(|it| it.by_alias));
     let actions = [

@@ -352,3 +352,23 @@ fn a_budget_that_ends_at_any_run_never_hides_a_failure() {
     }
     assert!(summaries.contains("before the cause was isolated"));
 }
+
+#[test]
+fn the_last_key_of_a_loop_is_not_denied_because_of_a_second_loop() {
+    let calm = "a us ListKeys app:1; a us DescribeKey app:2; a us ListKeys app:1; a us DescribeKey app:2 other-key";
+    assert_eq!(
+        hunt(Kind::UnreadableKeys, calm, WRONG).status(),
+        Status::NothingToTry
+    );
+}
+
+#[test]
+fn an_application_that_lays_out_its_own_regions_gets_warnings_for_relying_on_them() {
+    let calm = "a us ReplicateKey app:1 replicated; a us Encrypt app:2 replicated; a eu Decrypt app:3 replicated";
+    for (kind, expected) in [
+        (Kind::RegionsDown, "no-failover? gives-up?"),
+        (Kind::OperatorChanges, "operator-change?"),
+    ] {
+        assert_eq!(found(&hunt(kind, calm, Raises)), expected);
+    }
+}

@@ -133,7 +133,7 @@ impl Evidence<'_> {
         let fault = &self.faults[blamed];
         let is_broken =
             category(failure) == Some(Category::Crash) || self.run.was_stopped_in(&fault.test);
-        let rule = match rule {
+        Some(match rule {
             Rule::ErrorHandling | Rule::GivesUp | Rule::NoFailover if outlasts_retries(fault) => {
                 match (is_broken, fatal.end()) {
                     (false, AttemptEnd::Refused(_)) => self
@@ -160,10 +160,6 @@ impl Evidence<'_> {
             {
                 Rule::Undecided
             }
-            _ => rule,
-        };
-        Some(match rule {
-            Rule::NoFailover if self.suite.verifies_replica(fatal) => Rule::GivesUp,
             _ => rule,
         })
     }

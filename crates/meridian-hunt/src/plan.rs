@@ -141,7 +141,7 @@ impl Plan {
         let on_path = hash((at_line, shape(request)));
         let key = match kind {
             _ if is_in_fixture => hash((on_path, &request.stack)),
-            // No assertion of a test decides whether a client times out.
+            // These take time, so other tests get them only if a timeout is swallowed.
             Kind::SlowCalls | Kind::HungCalls => on_path,
             _ => hash((
                 on_path,

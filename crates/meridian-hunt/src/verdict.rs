@@ -204,7 +204,8 @@ impl<'a> Evidence<'a> {
             .iter()
             .filter(|it| it.scope.test == self.faults[0].test)
             .collect();
-        last_unhandled(&requests, self.suite).is_some_and(|it| it.end().is_injected())
+        last_unhandled(&requests, self.suite)
+            .is_some_and(|it| it.end().is_injected() || it.end().code().is_none())
     }
 
     /// The last fault of the trial that a request could notice.

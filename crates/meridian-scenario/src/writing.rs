@@ -34,12 +34,14 @@ pub fn write(name: &str, about: &str, drawn: &Drawn, expect: &ExpectedVerdict) -
 pub fn write_test_faults(scenario: &Scenario) -> String {
     let (name, about) = (yaml(&scenario.name), yaml(&scenario.about));
     let topology = flow(&json!({"regions": scenario.topology.regions}));
-    // In version 3, a fault without a test turns off the newer plugins.
-    let versions = scenario.test_faults.iter().map(|it| match it.test {
-        Some(_) => it.version(),
-        None => crate::key_version::VERSION_WITH_SHARED_KEYS,
-    });
-    let version = versions.max().unwrap_or(VERSION_WITH_TESTS);
+    let faults = || scenario.test_faults.iter();
+    let version = match faults().map(crate::TestFault::version).max() {
+        // In version 3, faults that name no test turn off the newer plugins.
+        Some(_) if faults().all(|it| it.test.is_none()) => {
+            crate::key_version::VERSION_WITH_SHARED_KEYS
+        }
+        version => version.unwrap_or(VERSION_WITH_TESTS),
+    };
     let mut text =
         format!("version: {version}\nname: {name}\nabout: {about}\ntopology: {topology}\n");
     let limits: Vec<String> = scenario.limits.iter().map(ToString::to_string).collect();

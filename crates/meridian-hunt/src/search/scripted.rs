@@ -177,6 +177,10 @@ fn apply(
         TestEffect::Disconnect | TestEffect::Silence => {
             AttemptEnd::Refused("ConnectionReset".into())
         }
+        TestEffect::Delay(_) if reaction == Reaction::Swallows => {
+            request.attempts[0].end = AttemptEnd::NoResponse;
+            return None;
+        }
         _ if reaction != Reaction::Raises => return None,
         TestEffect::OtherClient { .. } => AttemptEnd::Failed("DisabledException".into()),
         _ => AttemptEnd::Failed("KMSInvalidStateException".into()),

@@ -9,7 +9,7 @@ use crate::rules::lag::extend;
 use crate::schedule::Trial;
 use crate::verdict::{Evidence, Problem, Verdict, outlasts_retries};
 
-/// How many more tests get a lasting refusal whose error the application swallowed.
+/// How many more tests get a fault whose error or timeout the application swallowed.
 const SWALLOWED_RETRIES: usize = 5;
 
 /// How many more tests get a fault whose call did not come.
@@ -98,8 +98,10 @@ impl Search<'_> {
     /// a few other tests get the fault too. Returns whether one will.
     fn retry_elsewhere(&self, trial: &Trial, evidence: &Evidence<'_>) -> bool {
         let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
-        let retries = candidate.kind == Kind::LastingRefusals
-            && candidate.swallowed < SWALLOWED_RETRIES
+        let retries = matches!(
+            candidate.kind,
+            Kind::LastingRefusals | Kind::SlowCalls | Kind::HungCalls
+        ) && candidate.swallowed < SWALLOWED_RETRIES
             && evidence.swallows_error()
             && candidate.avoid(trial.test());
         if retries {

@@ -1,3 +1,5 @@
+//! Whole hunts on scripted applications.
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -231,6 +233,7 @@ fn complete_hunts_agree_and_include_the_findings_of_each_test_alone() {
             match draw(&path, 4) {
                 0 => Raises,
                 1 if draw(it.test, 2) == 0 => WRONG,
+                1 => Swallows,
                 _ => Handles,
             }
         };

@@ -4,7 +4,13 @@
 use meridian_scenario::Scenario;
 
 /// Fields that no released file can set. With any other value, they fail the comparison.
-const ADDED_FIELDS: [&str; 1] = ["service: None,"];
+const ADDED_FIELDS: [&str; 5] = [
+    "service: None,",
+    "attempts: None,",
+    "skip: None,",
+    "adds: None,",
+    "removes: None,",
+];
 
 /// The lines of a dump, without indentation. Some operations were an enum and are now text.
 pub fn lines(dump: &str) -> Vec<String> {

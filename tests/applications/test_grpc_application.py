@@ -70,7 +70,7 @@ def test_a_hunt_names_the_line_the_status_and_its_message(tmp_path, source):
     assert "stub.CreateKey" in lines[finding["location"]["line"] - 1]
     assert "RESOURCE_EXHAUSTED: Rate exceeded" in finding["failure"]
     # As in 0.2.0, which did not know the line.
-    assert finding["id"] == "no-retries-e3b0c442"
+    assert finding["aliases"] == ["no-retries-e3b0c442"]
 
 
 @pytest.mark.slow

@@ -31,7 +31,8 @@ def project_of(directory, files):
     (directory / ".aws").mkdir()
     credentials = "[default]\naws_access_key_id = MADEUP\naws_secret_access_key = made-up\n"
     files = {"check.py": CHECK, ".aws/credentials": credentials} | files
-    variables = {"HOME": str(directory), "VIRTUALENV_NO_SEED": "1", "OWN_A": "1", "OWN_B": "1"}
+    without_pip = {"VIRTUALENV_NO_SEED": "1", "TOX_LIST_DEPENDENCIES": "0"}
+    variables = {"HOME": str(directory), "OWN_A": "1", "OWN_B": "1"} | without_pip
     return Project.of_files(directory, files, PYTHONPATH="", **variables)
 
 

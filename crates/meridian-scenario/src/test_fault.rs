@@ -123,7 +123,7 @@ pub enum TestEffect {
         #[serde(default)]
         brief: bool,
         /// Ends the outage after this many attempts of one request, or after ten attempts and 10 s.
-        /// Default: 10. Needs version 4.
+        /// Needs version 4. Default: 10.
         attempts: Option<usize>,
     },
     /// The first attempt takes effect, but the client gets DependencyTimeoutException.
@@ -159,7 +159,8 @@ pub enum TestEffect {
     /// The import token or session that this call gets is about to expire, and its expiration date
     /// says so. It is rejected from the test's next call into the application on.
     Expire,
-    /// An operator first changes the key of the call.
+    /// An operator first changes the key of the call: `rotate_imported`, `leave_pending`, `move_aliases`,
+    /// `move_primary`, `add_replica` or `await_expiry`.
     Operator(OperatorAction),
 }
 

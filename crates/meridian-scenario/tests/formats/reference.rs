@@ -125,7 +125,14 @@ impl Reference<'_> {
         match kind {
             Some("array") if field["items"] == true => "list".to_owned(),
             Some("array") => format!("list of {}", self.type_of(&field["items"])),
-            // Only the fault of a step is an object without a name.
+            Some("object")
+                if properties(field).next().is_some()
+                    && properties(field).all(|it| it.1["type"] == "integer") =>
+            {
+                let names: Vec<_> = properties(field).map(|it| format!("`{}`", it.0)).collect();
+                format!("an integer for any of {}", names.join(", "))
+            }
+            // Otherwise only the fault of a step is an object without a name.
             Some("object") if field["properties"].is_object() => {
                 self.link("ClusterFault").expect("faults have a section")
             }

@@ -4,7 +4,7 @@ import time
 
 import boto3
 from botocore.config import Config
-from botocore.exceptions import ClientError
+from botocore.exceptions import BotoCoreError, ClientError
 
 from vault import REPAIRED
 
@@ -48,6 +48,8 @@ class Regions:
         except ClientError as error:
             if code(error) not in UNAVAILABLE:
                 raise
+        except BotoCoreError:
+            pass
         return call(self.standby)
 
     def check_health(self):

@@ -59,7 +59,8 @@ def test_the_repaired_twin_has_only_warnings(vault):
     hunt = vault.hunt("--require-complete", "--", *PYTEST, code=0)
     assert hunt["survives"], hunt["printed"]
     rules = {it["id"].rpartition("-")[0]: it for it in hunt["warnings"]}
-    assert set(rules) == {"gives-up", "key-left-over", "not-idempotent"}
+    assert set(rules) == {"gives-up", "key-left-over", "not-idempotent", "stale-read"}
+    assert rules["stale-read"]["kind"] == "rare-staleness"
     assert rules["not-idempotent"]["fixture"] == "records"
     vault.repeat(rules["gives-up"])
     vault.repeat(rules["key-left-over"], code=4)

@@ -250,6 +250,8 @@ impl<'a> Evidence<'a> {
         let frame = self.suite.frame(fatal);
         let action = match self.faults[blamed].effect {
             TestEffect::Operator(action) if rule != Rule::Rotation => Some(format!("{action:?}")),
+            // One line can import into the primary and a replica, and each needs its own wait.
+            TestEffect::Hold(_) => Some("hold".to_owned()),
             _ => None,
         };
         let is_chosen = rule == Rule::NoFailover && self.suite.chooses_regions(&fatal.scope.test);

@@ -8,8 +8,10 @@ for kms in (us, eu) if REPAIRED else (us,):
     unless_done(kms.create_alias, AliasName="alias/backups", TargetKeyId=key)
 
 backup = in_any((us, eu), lambda kms: kms.encrypt(KeyId="alias/backups", Plaintext=b"rows"))
+# The alias may have moved to a new key by now.
+used = key if REPAIRED else "alias/backups"
 restored = in_any(
     (us, eu),
-    lambda kms: kms.decrypt(KeyId="alias/backups", CiphertextBlob=backup["CiphertextBlob"]),
+    lambda kms: kms.decrypt(KeyId=used, CiphertextBlob=backup["CiphertextBlob"]),
 )
 assert restored["Plaintext"] == b"rows"

@@ -169,7 +169,14 @@ class ImportedKeys:
         for _ in range(SEARCHES):
             listed = self.paginate(self.primary, "list_keys", "Keys")
             for key in {it["KeyId"] for it in listed} - checked:
-                if self.describe(self.primary, key)["Description"] == description:
+                try:
+                    described = self.call(self.primary, "describe_key", retry_on=(), KeyId=key)
+                except exceptions.ClientError as error:
+                    # A listed key may be someone else's, deleted, or not visible yet.
+                    if error_code(error) in ("AccessDeniedException", "NotFoundException"):
+                        continue
+                    raise
+                if described["KeyMetadata"]["Description"] == description:
                     return str(key)
                 checked.add(key)
             time.sleep(0.5)

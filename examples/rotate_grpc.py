@@ -200,7 +200,13 @@ class ImportedKeys:
         checked: set[str] = set()
         for _ in range(SEARCHES):
             for key in set(self.list_keys()) - checked:
-                described = self.call(self.primary, "DescribeKey", key_id=key)
+                try:
+                    described = self.call(self.primary, "DescribeKey", retry_on=(), key_id=key)
+                except grpc.RpcError as error:
+                    # A listed key may be someone else's, deleted, or not visible yet.
+                    if error_code(error) in ("AccessDeniedException", "NotFoundException"):
+                        continue
+                    raise
                 if described.key_metadata.description == description:
                     return key
                 checked.add(key)

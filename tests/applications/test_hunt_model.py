@@ -85,3 +85,37 @@ def test_every_operation_has_a_rule_or_a_reason(tmp_path):
     inputs = {it: model.operation_model(it).input_shape.members for it in model.operation_names}
     assert paged == {it for it, members in inputs.items() if "Marker" in members}
     assert set(inputs) - paged - lagging == set(" ".join(WITHOUT_OWN_RULE.values()).split())
+
+
+CACHE = """
+import os
+from concurrent.futures import Future
+
+import boto3
+
+kms, cache = boto3.client("kms", "us-east-1"), {}
+
+def salt():
+    if not cache:
+        cache["salt"] = Future()
+        try:
+            cache["salt"].set_result(kms.generate_random(NumberOfBytes=8)["Plaintext"])
+        except Exception as error:
+            cache["salt"].set_exception(error)
+            if os.environ["REPAIRED"]:
+                cache.clear()
+            raise
+    return cache["salt"].result()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("repaired", "rules"), [("", ["cached-error"]), ("1", [])])
+def test_an_error_that_outlives_its_fault_is_found(tmp_path, repaired, rules):
+    tests = "import app\ndef test_first(): app.salt()\ndef test_second(): app.salt()\n"
+    project = Project.of_files(tmp_path, {"app.py": CACHE, "test_app.py": tests}, REPAIRED=repaired)
+    findings = project.hunt("--only=lasting-refusals", "--", *PYTEST, code=len(rules))["findings"]
+    assert [it["id"].rpartition("-")[0] for it in findings] == rules
+    for finding in findings:
+        assert "test_second fails" in finding["failure"]
+        assert "2 failed" in project.repeat(finding).stdout

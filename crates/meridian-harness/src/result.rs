@@ -122,6 +122,11 @@ impl RunResult {
         self.traffic.plugin_variable.filter(|_| !has_reported)
     }
 
+    /// Whether the application has opened a WatchKeySet stream.
+    pub fn has_watched_keys(&self) -> bool {
+        self.traffic.has_watched_keys
+    }
+
     /// The limits, then the steps.
     pub fn expectations(&self) -> impl Iterator<Item = &Case> {
         self.limits.iter().chain(&self.steps)

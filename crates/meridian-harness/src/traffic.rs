@@ -24,6 +24,7 @@ pub(crate) struct Traffic {
     pub identity_requests: BTreeMap<String, usize>,
     pub rejections: BTreeMap<Rejection, usize>,
     pub role_usage: RoleUsage,
+    pub has_watched_keys: bool,
     pub key_requests: Vec<KeyRequest>,
     /// The variable through which the SDK of a request would have loaded a plugin.
     pub plugin_variable: Option<&'static str>,
@@ -114,6 +115,7 @@ impl RequestListener for TrafficRecorder {
         }
         let caller = request.caller.as_deref();
         self.traffic().role_usage.add(caller, &request.operation);
+        self.traffic().has_watched_keys |= request.operation == "WatchKeySet";
         let agent = request.user_agent.as_deref().unwrap_or_default();
         if let Some((_, variable)) = PLUGIN_VARIABLES.iter().find(|it| agent.starts_with(it.0)) {
             self.traffic().plugin_variable = Some(variable);

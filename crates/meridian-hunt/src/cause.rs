@@ -12,8 +12,10 @@ const GUIDE: &str = "docs/guide/resilient-clients.md";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
     NoFailover,
+    SlowFailover,
     ErrorHandling,
     GivesUp,
+    CachedError,
     NoRetries,
     NotIdempotent,
     KeyLeftOver,
@@ -50,6 +52,10 @@ impl Rule {
                 "no-failover",
                 "Another region has this key: send the request there when this one fails.",
             ),
+            Rule::SlowFailover => (
+                "slow-failover",
+                "A real outage can last for hours: try another region of the key before you retry this one.",
+            ),
             Rule::ErrorHandling => (
                 "error-handling",
                 "Check the code that handles this error: retry, fail over, or pass the error on unchanged.",
@@ -57,6 +63,10 @@ impl Rule {
             Rule::GivesUp => (
                 "gives-up",
                 "No other region could serve the request, so check that its caller expects the error.",
+            ),
+            Rule::CachedError => (
+                "cached-error",
+                "The error outlives the fault: cache only successes, and remove a rejected promise or a failed future from the cache.",
             ),
             Rule::NoRetries => (
                 "no-retries",

@@ -21,7 +21,12 @@ fn describe(fault: &TestFault) -> String {
             format!("{call} is denied for one key")
         }
         TestEffect::Refuse { code, .. } if code == NOT_FOUND => {
-            format!("{call} does not find its key")
+            let what = if fault.operation == "RevokeGrant" {
+                "grant"
+            } else {
+                "key"
+            };
+            format!("{call} does not find its {what}")
         }
         TestEffect::Disconnect => {
             format!("{region} closes every connection, starting at {operation}")

@@ -97,6 +97,8 @@ impl Finding {
             (None, ..) => format!("without any fault, {}", self.failure),
             (_, Rule::GivesUp, _) => format!("gives up if {name}"),
             (_, Rule::KeyLeftOver, _) => format!("leaves a key behind if {name}"),
+            (_, Rule::CachedError, _) => format!("keeps failing if {name}"),
+            (_, Rule::SlowFailover, _) => format!("waits instead of failing over if {name}"),
             (_, Rule::Damage, _) => format!("does lasting damage if {name}"),
             (_, Rule::Undecided, _) => format!("may go wrong if {name}"),
             (_, _, true) => format!("sometimes fails if {name}"),

@@ -230,6 +230,10 @@ impl Plan {
                 self.add(Kind::SecondFaults, endless, None, call, suite);
             }
             TestEffect::Lose => {
+                if let Some(delay) = rules::lag::delay_beyond_rotation(call) {
+                    let lose = Variant::new("late retry", first.clone()).rare_if(true);
+                    self.add(Kind::SecondFaults, lose, Some(&delay), call, suite);
+                }
                 for stale in rules::lag::late_reads(call) {
                     self.add(Kind::SecondFaults, stale, Some(first), call, suite);
                 }
@@ -248,7 +252,7 @@ impl Plan {
         }
     }
 
-    /// A path has passed an error on unchanged. It does so in other tests too.
+    /// A path has passed an error on unchanged, or waits for longer than the hunt. It does so in other tests too.
     pub fn drop_same_path(&mut self, index: usize) {
         let path = self.candidates[index].path;
         for it in self

@@ -40,7 +40,7 @@ impl Variant {
         }
     }
 
-    fn rare_if(self, is_rare: bool) -> Variant {
+    pub fn rare_if(self, is_rare: bool) -> Variant {
         Variant { is_rare, ..self }
     }
 

@@ -64,6 +64,7 @@ pub struct Run {
     pub missing_keys: Option<String>,
     /// The variable that should have loaded a plugin.
     pub lost_plugin: Option<&'static str>,
+    pub has_watched_keys: bool,
 }
 
 impl RunExecutor for Runner<'_> {
@@ -131,6 +132,7 @@ impl<'a> Runner<'a> {
         Ok(Run {
             no_calls_causes: result.no_calls_causes().to_vec(),
             lost_plugin: result.lost_plugin(),
+            has_watched_keys: result.has_watched_keys(),
             missing_keys: result.missing_keys_text(),
             setup_warnings: result.setup_warnings,
             exit: result.exit,

@@ -1,5 +1,6 @@
 //! The hunt itself: the calm run, then runs with faults until the plan or the budget is used up.
 
+mod cached_errors;
 mod control;
 mod record;
 #[cfg(test)]
@@ -104,6 +105,7 @@ struct Progress {
     need_whole_suite: BTreeSet<TestId>,
     /// The tests that also fail without a fault.
     unstable: BTreeSet<TestId>,
+    may_cache_errors: Vec<Trial>,
 }
 
 /// Runs a whole hunt.
@@ -141,6 +143,7 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         controls: BTreeMap::new(),
         need_whole_suite: BTreeSet::new(),
         unstable: BTreeSet::new(),
+        may_cache_errors: Vec::new(),
     });
     let search = Search {
         options,
@@ -157,6 +160,7 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
     }
     search.report_calm_harm()?;
     search.run_plan().await?;
+    search.find_cached_errors().await?;
     let mut progress = search.progress.into_inner();
     for candidate in &mut progress.plan.candidates {
         if candidate.state == State::Waiting {

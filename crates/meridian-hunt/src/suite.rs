@@ -323,6 +323,15 @@ impl Suite {
         ))
     }
 
+    /// Whether no other test sends the operation from the same line in the calm run.
+    pub fn is_only_test_at_line(&self, request: &TracedRequest) -> bool {
+        let line = (self.frame(request), &request.operation);
+        let mut lines = self.regions_of_line.keys();
+        lines.all(|(frame, operation, test)| {
+            (frame.as_ref(), operation) != line || *test == request.scope.test
+        })
+    }
+
     fn errors_expected_of(&self, request: &TracedRequest) -> Option<&BTreeSet<String>> {
         self.expected_errors
             .get(&(request.scope.test.clone(), request.operation.clone()))

@@ -208,6 +208,11 @@ impl<'a> Evidence<'a> {
             .is_some_and(|it| it.end().is_injected() || it.end().code().is_none())
     }
 
+    /// The problem that the error of the trial's only fault has also reached another test.
+    pub fn cached_error(&self, error: String) -> Problem {
+        self.problem(Rule::CachedError, 0, self.trigger_request(0), false, error)
+    }
+
     /// The last fault of the trial that a request could notice.
     fn fault_of(&self, request: &TracedRequest) -> Option<usize> {
         let own = request
@@ -265,7 +270,10 @@ impl<'a> Evidence<'a> {
         let is_warning = in_fixture
             || is_chosen
             || self.is_rare
-            || matches!(rule, Rule::GivesUp | Rule::KeyLeftOver | Rule::Undecided);
+            || matches!(
+                rule,
+                Rule::GivesUp | Rule::KeyLeftOver | Rule::SlowFailover | Rule::Undecided
+            );
         Problem {
             cause: id::cause(rule, trigger, fatal, &qualifiers),
             released_id: self.released_id(rule, blamed, fatal, in_fixture),

@@ -96,7 +96,18 @@ pub fn late_reads(call: &Call<'_>) -> Vec<Variant> {
         )
     );
     let is_read = call.later().any(|it| it.reads_change(part, write));
-    Vec::from_iter(is_read.then(|| Variant::new("", fault).rare_if(is_gradual)))
+    // ReEncrypt counts for its source key, so it sees the true state of its destination.
+    let mut before_read = call.later().take_while(|it| !it.reads_change(part, write));
+    let was_seen = before_read
+        .any(|it| it.kms_operation() == Some(Operation::ReEncrypt) && it.region == write.region);
+    Vec::from_iter(is_read.then(|| Variant::new("", fault).rare_if(is_gradual || was_seen)))
+}
+
+/// A retry during a rotation succeeds. One after its end fails, or rotates again.
+pub fn delay_beyond_rotation(call: &Call<'_>) -> Option<TestFault> {
+    let delay = Span::of_ms(i64::try_from(ROTATION_TAKES_MS).ok()? + SWITCH_LAG_MS);
+    (call.request.kms_operation()? == Operation::RotateKeyOnDemand)
+        .then(|| call.fault(TestEffect::Delay(delay)))
 }
 
 /// One for each region that is called after a principal has changed.
@@ -115,19 +126,25 @@ fn late_principals(call: &Call<'_>) -> Vec<Variant> {
     call.later().map(stale).collect()
 }
 
-/// A write misses a new key, or a read misses a change that an earlier one has seen.
+/// A write misses a new key or grant, or a read misses a change that an earlier one has seen.
 pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     let (request, mut variants) = (call.request, Vec::new());
     if !call.succeeded() {
         return variants;
     }
     let created_it = |it: &TracedRequest| {
-        it.kms_operation() == Some(Operation::CreateKey)
-            && (it.key, &it.region) == (request.key, &request.region)
+        let is_needed = match it.kms_operation() {
+            Some(Operation::CreateKey) => {
+                request.is_from_test_code() || it.may_share_call_with(request)
+            }
+            Some(Operation::CreateGrant) => request.kms_operation() == Some(Operation::RevokeGrant),
+            _ => false,
+        };
+        is_needed && (it.key, &it.region) == (request.key, &request.region)
     };
     if is_write(request)
         && call
-            .same_call()
+            .same_phase()
             .take_while(|it| !std::ptr::eq(*it, request))
             .any(created_it)
     {

@@ -24,6 +24,9 @@ impl Search<'_> {
         let mut faults = trial.faults();
         let mut finding = self.finding(problem, &faults);
         let mut progress = self.progress.borrow_mut();
+        if self.may_cache_error(trial, problem) {
+            progress.may_cache_errors.push(trial.clone());
+        }
         for member in &trial.0 {
             let candidate = &mut progress.plan.candidates[member.candidate];
             // An outage that begins at one site can be survived there, and break a later one.
@@ -46,7 +49,10 @@ impl Search<'_> {
             return Ok(());
         }
         drop(progress);
-        let tests = self.selection(&[trial.test()]);
+        let tests = match problem.cause.rule {
+            Rule::CachedError => Vec::new(),
+            _ => self.selection(&[trial.test()]),
+        };
         // The test itself passes in these cases.
         if let Some(Damage {
             change: (item, is_added),

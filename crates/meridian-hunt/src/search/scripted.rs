@@ -34,10 +34,16 @@ pub enum Reaction {
     Outlasts,
     /// The request's error reaches the test.
     Raises,
+    /// The last error that was injected into any test reaches this one.
+    RaisesCached,
     /// An assertion fails on this value.
     Returns(Returned),
     /// It sleeps until the fault has ended.
     Sleeps,
+    /// It repeats a refused request in the same region, with success.
+    Retries,
+    /// It lists keys until the run is stopped.
+    Polls,
     SkipsTest,
     /// The test passes, and the runner fails.
     FailsRunner,
@@ -142,6 +148,11 @@ impl<'a> Scripted<'a> {
                 ..TestFailure::default()
             })
         };
+        let injected = trace.requests.iter().rfind(|it| it.end().is_injected());
+        let (reaction, error) = match (reaction, injected.and_then(|it| it.end().code())) {
+            (Reaction::RaisesCached, Some(code)) => (Reaction::Raises, code.to_owned()),
+            _ => (reaction, error),
+        };
         let outcome = Some(match reaction {
             Reaction::Raises => failed(
                 &format!("ClientError: {error}"),
@@ -155,7 +166,7 @@ impl<'a> Scripted<'a> {
         trace.tests.insert(
             test.to_owned(),
             TestRecord {
-                outcome,
+                outcome: outcome.filter(|_| reaction != Reaction::Polls),
                 ..self.calm.tests[test].clone()
             },
         );
@@ -195,6 +206,13 @@ fn apply(
             region: region("eu"),
             ..request.clone()
         }),
+        Reaction::Retries => pending.push(request.clone()),
+        Reaction::Polls => {
+            *pending = vec![TracedRequest {
+                operation: "ListKeys".into(),
+                ..request.clone()
+            }]
+        }
         Reaction::Raises | Reaction::Returns(_) => pending.clear(),
         _ => {}
     }
@@ -224,6 +242,9 @@ impl RunExecutor for Scripted<'_> {
         run.exit = Some(Exit::Status(ExitStatus::from_raw(
             i32::from(has_failed) << 8,
         )));
+        if run.trace.tests.values().any(|it| it.outcome.is_none()) {
+            run.exit = Some(Exit::TimedOut);
+        }
         futures::future::ok(run).boxed_local()
     }
 

@@ -33,7 +33,7 @@ impl Search<'_> {
         match verdict {
             Verdict::TestSkipped => return self.set_state(trial, State::NotTried(SKIPPED)),
             Verdict::Outlasted => return self.skip_lasting_faults(trial),
-            Verdict::Unnoticed => return self.extend_fault(trial),
+            Verdict::Unnoticed => return self.extend_fault(trial, evidence.run.has_watched_keys),
             _ => {}
         }
         if let Verdict::TestTimedOut = verdict {
@@ -80,8 +80,8 @@ impl Search<'_> {
         }
     }
 
-    /// The application may have slept for a fixed time.
-    fn extend_fault(&self, trial: &Trial) {
+    /// The application may have slept for a fixed time, or waited on a stream, which no trace has.
+    fn extend_fault(&self, trial: &Trial, has_watched_keys: bool) {
         let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
         candidate.state = match candidate.placements[0]
             .faults
@@ -89,6 +89,7 @@ impl Search<'_> {
             .is_some_and(extend)
         {
             true => State::Waiting,
+            false if has_watched_keys => State::Survived,
             false if candidate.is_rare || !candidate.kind.follows().is_empty() => State::Dropped,
             false => State::NotTried(UNNOTICED),
         };
@@ -125,13 +126,20 @@ impl Search<'_> {
                 evidence.run.trace.requests[index].attempts == it.fatal.attempts
             })
         };
-        if problem
-            .is_some_and(|it| it.cause.rule == Rule::GivesUp && it.is_direct && is_trigger(it))
+        let is_waiting = problem.is_some_and(|it| it.cause.rule == Rule::Undecided)
+            && evidence.run.was_stopped_in(trial.test());
+        if is_waiting
+            || problem
+                .is_some_and(|it| it.cause.rule == Rule::GivesUp && it.is_direct && is_trigger(it))
         {
             plan.drop_same_path(trial.0[0].candidate);
         }
         let is_error = problem.is_some_and(|it| it.severity == Severity::Error);
-        if is_error || evidence.is_rare || !Kind::SecondFaults.follows().contains(&kind) {
+        if is_error
+            || is_waiting
+            || evidence.is_rare
+            || !Kind::SecondFaults.follows().contains(&kind)
+        {
             return;
         }
         for (index, fault) in evidence.faults.iter().enumerate() {

@@ -375,3 +375,52 @@ fn an_application_that_lays_out_its_own_regions_gets_warnings_for_relying_on_the
         assert_eq!(found(&hunt(kind, calm, Raises)), expected);
     }
 }
+
+#[test]
+fn an_error_that_reaches_a_later_test_is_an_error() {
+    for (later, expected) in [
+        (Reaction::RaisesCached, "cached-error gives-up?"),
+        (Handles, "gives-up?"),
+    ] {
+        let script = |it: &Situation<'_>| match (it.test, it.faults.len()) {
+            ("b", _) => later,
+            (_, 0) => Handles,
+            _ => Raises,
+        };
+        let mut suite = Scripted::new("a us GetPublicKey app:1; b us Sign app:2", &script);
+        suite.calm.requests.pop();
+        let report = suite.hunt(&[Kind::LastingRefusals]);
+        assert_eq!(found(&report), expected);
+        let cut_short = suite.hunt_within(&[Kind::LastingRefusals], report.runs as u64 - 1, 1);
+        assert!(report.is_complete() && !cut_short.is_complete());
+    }
+}
+
+#[test]
+fn waiting_is_judged_by_what_the_application_waits_for() {
+    let is_outage = |it: &TestFault| matches!(it.effect, TestEffect::Outage { .. });
+    for (calm, reaction, expected) in [
+        (
+            "a us CreateKey app:1 replicated",
+            Reaction::Polls,
+            "undecided?",
+        ),
+        (REPLICATED, Reaction::Polls, "error-handling"),
+        (REPLICATED, Reaction::Retries, "slow-failover?"),
+        ("a us DescribeKey app:1 replicated", Reaction::Retries, ""),
+    ] {
+        let report = Scripted::new(calm, &when(is_outage, reaction)).hunt(&[Kind::RegionsDown]);
+        assert_eq!(found(&report), expected, "{calm}");
+    }
+}
+
+#[test]
+fn a_missed_new_grant_and_a_stale_read_after_re_encrypt_are_warnings() {
+    let grant = "a us CreateGrant app:1<test:1; a us RevokeGrant app:2<test:2";
+    assert_eq!(
+        found(&hunt(Kind::RareStaleness, grant, Swallows)),
+        "lasting-damage?"
+    );
+    let moved = "a us CreateKey app:1; a us ReEncrypt app:2 other-key; a us Decrypt app:3";
+    assert_eq!(found(&hunt(Kind::LateReads, moved, WRONG)), "stale-read?");
+}

@@ -1,4 +1,5 @@
-//! Harm that no test asserts: keys that are left over, and material that replicas lack.
+//! Harm that no test asserts: keys that are left over, material that replicas lack, and waiting
+//! through an outage.
 
 use meridian_chaos::Effect;
 use meridian_harness::limits;
@@ -8,6 +9,7 @@ use meridian_scenario::{TestEffect, TestFault};
 
 use super::{Evidence, Problem};
 use crate::cause::Rule;
+use crate::kind::Kind;
 use crate::runner::Run;
 
 impl Evidence<'_> {
@@ -27,6 +29,9 @@ impl Evidence<'_> {
                 ..problem
             });
         }
+        if let Some(problem) = self.waits_through_outage(fault, requests) {
+            return Some(problem);
+        }
         let expires = matches!(effect, TestEffect::Fault(it) if matches!(it.0.effect, Some(Effect::ExpireMaterial(()))));
         if expires
             || matches!(effect, TestEffect::Operator(_))
@@ -44,6 +49,28 @@ impl Evidence<'_> {
                 self.suite.is_in_fixture(trigger),
                 error,
             )
+        })
+    }
+
+    /// An outage ends for an application that keeps retrying, and its test then passes. This is only
+    /// a warning, since it might have failed over later.
+    fn waits_through_outage(&self, fault: usize, requests: &[&TracedRequest]) -> Option<Problem> {
+        let trigger = self.trigger_request(fault);
+        let spare = *self.suite.spare_regions(trigger).first()?;
+        let is_outage = self.kind == Kind::RegionsDown
+            && matches!(self.faults[fault].effect, TestEffect::Outage { .. });
+        let mut retries = requests
+            .iter()
+            .take_while(|it| it.is_like(trigger) && it.stack == trigger.stack);
+        let refused = retries
+            .position(|it| !it.end().is_injected())
+            .filter(|it| is_outage && *it > 0)?;
+        let error = format!(
+            "the test passes only because the outage ended: after {refused} failed requests, it had not tried {spare}"
+        );
+        Some(Problem {
+            is_direct: true,
+            ..self.problem(Rule::SlowFailover, fault, trigger, false, error)
         })
     }
 

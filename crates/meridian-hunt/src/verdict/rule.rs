@@ -11,7 +11,9 @@ use super::{Evidence, outlasts_retries};
 use crate::cause::Rule;
 use crate::fatal_request::{category, is_crash};
 use crate::kind::Kind;
+use crate::rules::THROTTLED;
 use crate::rules::contract::is_next_key;
+use crate::suite::is_write;
 
 /// Parts of the names of error types that blame the data or the key.
 const DEFINITE_ERRORS: [&str; 8] = [
@@ -131,16 +133,20 @@ impl Evidence<'_> {
         requests: &[&TracedRequest],
     ) -> Option<Rule> {
         let fault = &self.faults[blamed];
-        let is_broken =
-            category(failure) == Some(Category::Crash) || self.run.was_stopped_in(&fault.test);
+        let is_stopped = self.run.was_stopped_in(&fault.test);
+        let is_broken = category(failure) == Some(Category::Crash) || is_stopped;
         Some(match rule {
             Rule::ErrorHandling | Rule::GivesUp | Rule::NoFailover if outlasts_retries(fault) => {
                 match (is_broken, fatal.end()) {
                     (false, AttemptEnd::Refused(_)) => self
                         .wrong_reaction(fatal, is_named, failure, requests)
                         .unwrap_or_else(|| self.rule_for_giving_up(fatal, requests)),
+                    (true, _) if is_stopped && awaits_outcome(requests) => Rule::Undecided,
                     _ => Rule::ErrorHandling,
                 }
+            }
+            Rule::OperatorChange if is_stopped && blocks_import(&fault.effect, fatal) => {
+                Rule::Undecided
             }
             _ if is_broken => rule,
             Rule::UnreadableKey
@@ -219,10 +225,7 @@ impl Evidence<'_> {
                 .count()
         });
         let is_rejected = fatal.end().code().is_some() && !self.suite.expects_error_of(fatal);
-        // Nobody can import new material until the pending one is rotated or deleted.
-        let is_unavoidable = is_named
-            && *effect == TestEffect::Operator(OperatorAction::LeavePending)
-            && fatal.kms_operation() == Some(Operation::ImportKeyMaterial);
+        let is_unavoidable = is_named && blocks_import(effect, fatal);
         let is_check = fatal.is_from_test_code() && !self.trigger_request(0).is_from_test_code();
         let has_given_up = self
             .run
@@ -232,4 +235,23 @@ impl Evidence<'_> {
             && !is_check
             && (is_rejected || (has_given_up && faulty >= calm + POLLS_IN_VAIN))
     }
+}
+
+/// Nobody can import new material until the pending one is rotated or deleted.
+fn blocks_import(effect: &TestEffect, fatal: &TracedRequest) -> bool {
+    *effect == TestEffect::Operator(OperatorAction::LeavePending)
+        && fatal.kms_operation() == Some(Operation::ImportKeyMaterial)
+}
+
+/// Whether the application polls for the effect of a write whose outcome it cannot know. AWS
+/// advises waiting for minutes, which is longer than a hunt waits.
+fn awaits_outcome(requests: &[&TracedRequest]) -> bool {
+    let last_write = requests.iter().rposition(|it| is_write(it));
+    last_write.is_some_and(|index| {
+        let (write, reads) = (requests[index], &requests[index + 1..]);
+        matches!(write.end(), AttemptEnd::Refused(code) if code != THROTTLED)
+            && reads
+                .last()
+                .is_some_and(|it| it.may_share_call_with(write) && !it.is_from_test_code())
+    })
 }

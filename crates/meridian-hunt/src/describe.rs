@@ -6,7 +6,7 @@ use meridian_proto::v1::stretch::Phase;
 use meridian_scenario::test_fault::OperatorAction;
 use meridian_scenario::{TestEffect, TestFault};
 
-use crate::rules::{DENIED, NOT_FOUND, THROTTLED};
+use crate::rules::{DENIED, INVALID_STATE, NOT_FOUND, THROTTLED};
 
 pub fn sentence(faults: &[TestFault]) -> String {
     let parts: Vec<String> = faults.iter().map(describe).collect();
@@ -27,6 +27,9 @@ fn describe(fault: &TestFault) -> String {
                 "key"
             };
             format!("{call} does not find its {what}")
+        }
+        TestEffect::Refuse { code, .. } if code == INVALID_STATE => {
+            format!("{call} sees the previous key state")
         }
         TestEffect::Disconnect => {
             format!("{region} closes every connection, starting at {operation}")

@@ -18,6 +18,7 @@ use crate::suite::{Call, Suite};
 
 pub const THROTTLED: &str = "ThrottlingException";
 pub const DENIED: &str = "AccessDeniedException";
+pub const INVALID_STATE: &str = "KMSInvalidStateException";
 pub const NOT_FOUND: &str = "NotFoundException";
 
 /// A fault for a call, and what tells it from others of its kind at the same call.

@@ -101,7 +101,7 @@ struct Progress {
     runs: usize,
     /// What each test that has passed a control run changed in it.
     controls: BTreeMap<TestId, Balance>,
-    /// The tests that pass only after other tests.
+    /// The tests that pass, or make all their calls, only after other tests.
     need_whole_suite: BTreeSet<TestId>,
     /// The tests that also fail without a fault.
     unstable: BTreeSet<TestId>,

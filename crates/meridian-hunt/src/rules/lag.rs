@@ -9,7 +9,7 @@ use meridian_proto::v1::{Delay, Link, Stale, Stretch};
 use meridian_scenario::test_fault::{StalePart, Until};
 use meridian_scenario::{Span, TestEffect, TestFault};
 
-use super::{NOT_FOUND, Variant, cluster_fault, keys, refuse};
+use super::{INVALID_STATE, NOT_FOUND, Variant, cluster_fault, keys, refuse};
 use crate::suite::{Call, is_write};
 
 /// How long a change is invisible at most. It is shorter than the test timeouts of jest and vitest.
@@ -126,29 +126,30 @@ fn late_principals(call: &Call<'_>) -> Vec<Variant> {
     call.later().map(stale).collect()
 }
 
-/// A write misses a new key or grant, or a read misses a change that an earlier one has seen.
+/// The error of a write that does not see an earlier one yet.
+fn error_if_missed(earlier: &TracedRequest, write: &TracedRequest) -> Option<&'static str> {
+    let is_same_call = write.is_from_test_code() || earlier.may_share_call_with(write);
+    let code = match earlier.kms_operation()? {
+        Operation::CreateKey if is_same_call => NOT_FOUND,
+        Operation::CancelKeyDeletion if is_same_call => INVALID_STATE,
+        Operation::CreateGrant if write.kms_operation()? == Operation::RevokeGrant => NOT_FOUND,
+        _ => return None,
+    };
+    (is_write(write) && (earlier.key, &earlier.region) == (write.key, &write.region))
+        .then_some(code)
+}
+
+/// A write misses another, or a read misses a change that an earlier one has seen.
 pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     let (request, mut variants) = (call.request, Vec::new());
     if !call.succeeded() {
         return variants;
     }
-    let created_it = |it: &TracedRequest| {
-        let is_needed = match it.kms_operation() {
-            Some(Operation::CreateKey) => {
-                request.is_from_test_code() || it.may_share_call_with(request)
-            }
-            Some(Operation::CreateGrant) => request.kms_operation() == Some(Operation::RevokeGrant),
-            _ => false,
-        };
-        is_needed && (it.key, &it.region) == (request.key, &request.region)
-    };
-    if is_write(request)
-        && call
-            .same_phase()
-            .take_while(|it| !std::ptr::eq(*it, request))
-            .any(created_it)
-    {
-        variants.push(Variant::new("write", call.fault(refuse(NOT_FOUND, 1))).rare_if(true));
+    let earlier = call
+        .same_phase()
+        .take_while(|it| !std::ptr::eq(*it, request));
+    if let Some(code) = earlier.filter_map(|it| error_if_missed(it, request)).last() {
+        variants.push(Variant::new("write", call.fault(refuse(code, 1))).rare_if(true));
     }
     // These decide whether a key can be found and used.
     let Some(part @ (Part::Whole | Part::Alias | Part::KeyState | Part::Materials)) =

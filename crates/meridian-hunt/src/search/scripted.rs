@@ -44,6 +44,8 @@ pub enum Reaction {
     Retries,
     /// It lists keys until the run is stopped.
     Polls,
+    /// It sends its requests only if another test has run before it.
+    NeedsEarlierTest,
     SkipsTest,
     /// The test passes, and the runner fails.
     FailsRunner,
@@ -115,6 +117,9 @@ impl<'a> Scripted<'a> {
             .filter(|it| it.scope.test.as_deref() == Some(test))
             .cloned()
             .collect();
+        if reaction == Reaction::NeedsEarlierTest && trace.tests.is_empty() {
+            pending.clear();
+        }
         let (mut active, mut error) = (Vec::new(), String::new());
         while let Some(mut request) = pending.pop() {
             let earlier = |fault| {

@@ -149,9 +149,10 @@ impl Search<'_> {
         }
     }
 
-    /// The test did not make the call. Another test gets the fault, and in the end a run of its own.
+    /// The test did not make the call. Another test gets the fault, then a run of its own, and
+    /// in the end one with the whole suite.
     pub(super) fn miss(&self, trial: &Trial, was_alone: bool) {
-        let mut progress = self.progress.borrow_mut();
+        let progress = &mut *self.progress.borrow_mut();
         for member in &trial.0 {
             let candidate = &mut progress.plan.candidates[member.candidate];
             candidate.misses += 1;
@@ -162,7 +163,11 @@ impl Search<'_> {
             if !candidate.kind.follows().is_empty() {
                 candidate.state = State::Dropped;
             } else if was_alone && trial.0.len() == 1 {
-                candidate.state = State::NotTried(NOT_REACHED);
+                // A loop over the keys of earlier tests is shorter without them.
+                let has_others = trial.test().is_some() && self.calm.trace.tests.len() > 1;
+                if !(has_others && progress.need_whole_suite.insert(trial.test().clone())) {
+                    candidate.state = State::NotTried(NOT_REACHED);
+                }
             } else {
                 candidate.runs_alone = true;
             }

@@ -415,12 +415,39 @@ fn waiting_is_judged_by_what_the_application_waits_for() {
 }
 
 #[test]
-fn a_missed_new_grant_and_a_stale_read_after_re_encrypt_are_warnings() {
+fn a_write_that_misses_another_and_a_stale_read_after_re_encrypt_are_warnings() {
     let grant = "a us CreateGrant app:1<test:1; a us RevokeGrant app:2<test:2";
     assert_eq!(
         found(&hunt(Kind::RareStaleness, grant, Swallows)),
         "lasting-damage?"
     );
+    let reopened = "a us CancelKeyDeletion app:1; a us EnableKey app:2";
+    assert_eq!(
+        found(&hunt(Kind::RareStaleness, reopened, Raises)),
+        "stale-read?"
+    );
     let moved = "a us CreateKey app:1; a us ReEncrypt app:2 other-key; a us Decrypt app:3";
     assert_eq!(found(&hunt(Kind::LateReads, moved, WRONG)), "stale-read?");
+}
+
+#[test]
+fn waiting_for_expired_material_is_a_missing_failover() {
+    let calm = "a us Encrypt app:1 replicated imported";
+    assert_eq!(
+        found(&hunt(Kind::ExpiredMaterial, calm, Reaction::Polls)),
+        "no-failover"
+    );
+}
+
+#[test]
+fn a_call_that_needs_earlier_tests_is_tried_in_the_whole_suite() {
+    let script = |it: &Situation<'_>| {
+        if it.test == "b" {
+            Reaction::NeedsEarlierTest
+        } else {
+            Handles
+        }
+    };
+    let suite = Scripted::new("a us CreateKey app:1; b us ListKeys app:2", &script);
+    assert_eq!(suite.hunt(&[Kind::ShortPages]).status(), Status::Survived);
 }

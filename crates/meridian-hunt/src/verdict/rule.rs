@@ -148,6 +148,14 @@ impl Evidence<'_> {
             Rule::OperatorChange if is_stopped && blocks_import(&fault.effect, fatal) => {
                 Rule::Undecided
             }
+            // These never end, so a retry with a long timeout can only give up.
+            Rule::ErrorHandling
+                if is_stopped
+                    && matches!(self.kind, Kind::ExpiredMaterial | Kind::DisabledKeys)
+                    && fatal.is_like(requests[0]) =>
+            {
+                self.rule_for_giving_up(fatal, requests)
+            }
             _ if is_broken => rule,
             Rule::UnreadableKey
                 if !is_named && requests.iter().any(|it| is_next_key(requests[0], it)) =>

@@ -17,8 +17,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::anyhow;
-use futures::StreamExt;
+use futures::channel::oneshot;
+use futures::future::Shared;
 use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt};
 use meridian_harness::app::Exit;
 use meridian_harness::trace::balance::Balance;
 use meridian_harness::{Control, advice};
@@ -106,6 +108,13 @@ struct Progress {
     /// The tests that also fail without a fault.
     unstable: BTreeSet<TestId>,
     may_cache_errors: Vec<Trial>,
+}
+
+/// A run that is not settled yet.
+#[derive(Clone)]
+struct OpenRun {
+    candidates: Vec<usize>,
+    settled: Shared<oneshot::Receiver<()>>,
 }
 
 /// Runs a whole hunt.
@@ -222,6 +231,7 @@ fn check_calm(calm: &Run, options: &Options<'_>) -> anyhow::Result<()> {
 impl Search<'_> {
     async fn run_plan(&self) -> anyhow::Result<()> {
         let mut running = FuturesUnordered::new();
+        let mut open: Vec<OpenRun> = Vec::new();
         loop {
             self.show_progress();
             while running.len() < self.options.jobs && !self.time_left().is_zero() {
@@ -238,7 +248,14 @@ impl Search<'_> {
                 if trials.is_empty() {
                     break;
                 }
-                running.push(self.try_all(trials));
+                open.retain(|it| it.settled.clone().now_or_never().is_none());
+                let (sender, settled) = oneshot::channel();
+                let candidates = trials.iter().map(|it| it.0[0].candidate).collect();
+                running.push(self.try_all(trials, open.clone()).inspect(|_| drop(sender)));
+                open.push(OpenRun {
+                    candidates,
+                    settled: settled.shared(),
+                });
             }
             match running.next().await {
                 Some(done) => done?,
@@ -340,7 +357,7 @@ impl Search<'_> {
     }
 
     /// Runs trials together, and settles each.
-    async fn try_all(&self, trials: Vec<Trial>) -> anyhow::Result<()> {
+    async fn try_all(&self, trials: Vec<Trial>, earlier: Vec<OpenRun>) -> anyhow::Result<()> {
         let tests: Vec<&TestId> = trials.iter().map(Trial::test).collect();
         let Some(run) = self
             .run_tests(&tests, trials.iter().flat_map(Trial::faults).collect())
@@ -376,10 +393,24 @@ impl Search<'_> {
         suspects
             .sort_by_key(|(_, problem)| std::cmp::Reverse((problem.severity, problem.is_direct)));
         for (trial, problem) in suspects {
+            // Which fault a finding names must not depend on which parallel run is faster.
+            for other in earlier
+                .iter()
+                .filter(|it| !self.is_known(&problem) && self.has_same_site(it, trial))
+            {
+                let _ = other.settled.clone().await;
+            }
             self.verify(trial, problem, &run, was_alone).await?;
             self.show_progress();
         }
         Ok(())
+    }
+
+    fn has_same_site(&self, run: &OpenRun, trial: &Trial) -> bool {
+        let all = &self.progress.borrow().plan.candidates;
+        run.candidates
+            .iter()
+            .any(|it| all[*it].site == all[trial.0[0].candidate].site)
     }
 
     fn note(&self, text: String) {

@@ -4,6 +4,7 @@
 use std::cell::Cell;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
+use std::task::Poll;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -250,7 +251,20 @@ impl RunExecutor for Scripted<'_> {
         if run.trace.tests.values().any(|it| it.outcome.is_none()) {
             run.exit = Some(Exit::TimedOut);
         }
-        futures::future::ok(run).boxed_local()
+        // Parallel runs overtake one with an outage.
+        let mut is_slow = request
+            .faults
+            .iter()
+            .any(|it| matches!(it.effect, TestEffect::Outage { .. }));
+        let finished = futures::future::poll_fn(move |context| {
+            context.waker().wake_by_ref();
+            if std::mem::take(&mut is_slow) {
+                Poll::Pending
+            } else {
+                Poll::Ready(())
+            }
+        });
+        finished.map(|()| Ok(run)).boxed_local()
     }
 
     fn elapsed(&self) -> Duration {

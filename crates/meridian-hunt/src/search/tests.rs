@@ -451,3 +451,16 @@ fn a_call_that_needs_earlier_tests_is_tried_in_the_whole_suite() {
     let suite = Scripted::new("a us CreateKey app:1; b us ListKeys app:2", &script);
     assert_eq!(suite.hunt(&[Kind::ShortPages]).status(), Status::Survived);
 }
+
+#[test]
+fn a_finding_names_the_same_fault_with_any_number_of_jobs() {
+    let script = when(|_| true, Raises);
+    for jobs in 1..4 {
+        let report = Scripted::new(REPLICATED, &script).hunt_within(
+            &[Kind::RegionsDown, Kind::LastingRefusals],
+            100,
+            jobs,
+        );
+        assert_eq!(report.findings[0].name, "us-test-1 goes down at Encrypt");
+    }
+}

@@ -103,7 +103,7 @@ impl Search<'_> {
     }
 
     /// Whether a finding already explains a problem, so that it needs no runs of its own.
-    fn is_known(&self, problem: &Problem) -> bool {
+    pub(super) fn is_known(&self, problem: &Problem) -> bool {
         let line = problem.frame.as_ref().map(|it| (&it.file, it.line));
         let findings = &self.progress.borrow().findings;
         findings.iter().any(|it| {

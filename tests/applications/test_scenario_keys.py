@@ -206,7 +206,7 @@ def test_an_earlier_version_can_still_expect_kms_to_reject_an_alias(files):
         ({"seeded": [{"region": US}]}, "a key needs a `name`"),
         ({"seeded": [PAY, SEEDED]}, "duplicate key name"),
         ({"seeded": [SEEDED | {"multi_region": False}]}, "`multi_region` must be true"),
-        ({"seeded": [PAY | {"origin": "EXTERNAL", "materials": [1, 2]}]}, "cannot rotate"),
+        ({"seeded": [PAY | {"origin": "EXTERNAL", "materials": [1, 1]}]}, "listed twice"),
         ({"seeded": [PAY | {"name": "other"}]}, 'unknown key "pay"'),
     ],
 )

@@ -32,6 +32,7 @@ impl fmt::Display for FileLimit {
 
 pub const SCENARIO_FILE: FileLimit = FileLimit::new("a scenario", 32 * MIB);
 pub const SEED_FILE: FileLimit = FileLimit::new("a seed file", 32 * MIB);
+pub const SEED_IMPORT_FILE: FileLimit = FileLimit::new("an input of `seed import`", 256 * MIB);
 pub const CONFIGURATION_FILE: FileLimit = FileLimit::new("a configuration file", MIB);
 pub const HISTORY_FILE: FileLimit = FileLimit::new("a history", 4 * GIB);
 pub const SNAPSHOT_FILE: FileLimit = FileLimit::new("a snapshot", 4 * GIB);

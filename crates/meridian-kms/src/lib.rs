@@ -60,6 +60,7 @@ pub use ops::get_parameters_for_import::{lacks_wrapping_key, wrapping_key_needed
 pub use ops::replicate_key::is_of_unknown_region;
 pub use ops::rotate_key_on_demand::ROTATION_TAKES_MS;
 pub use plan::Plan;
+pub use principal_arn::is_grant_principal;
 pub use reason::{Reason, ReasonDetail, ReasonKind};
 pub use region::{
     Feed, OlderPart, Position, Region, RegionClock, SeedDigest, SeedStep, Seeded, Standing, Use,

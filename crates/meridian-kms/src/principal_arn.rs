@@ -54,6 +54,11 @@ pub(crate) fn read(text: &str, place: Place, region: &RegionName) -> Result<Stri
     })
 }
 
+/// Whether CreateGrant accepts this form of `GranteePrincipal` or `RetiringPrincipal`.
+pub fn is_grant_principal(text: &str, region: &RegionName) -> bool {
+    read(text, Place::Grantee, region).is_ok()
+}
+
 /// An ARN that names nobody.
 pub(crate) fn nobody(arn: &str) -> KmsError {
     invalid(format!("ARN does not refer to a valid principal: {arn}"))

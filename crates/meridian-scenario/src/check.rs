@@ -229,6 +229,18 @@ impl<'a> Check<'a> {
                     );
                 }
             }
+            for (field, is_set) in [
+                ("state", key.state.is_some()),
+                ("rotation_period_days", key.rotation_period_days.is_some()),
+                ("overrides", !key.overrides.is_empty()),
+            ] {
+                if is_set {
+                    let what = format!(
+                        "a scenario's key cannot have `{field}`; use a step, or move this key to a seed file"
+                    );
+                    self.wrong(&[field], what);
+                }
+            }
             self.unless_ok(&["region"], self.names.region(key.region.as_str()));
             let (spec, usage) = (key.spec.as_deref(), key.usage.as_deref());
             self.unless_ok(&["spec"], check_spec_and_usage(spec, usage));

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use meridian_iam::PolicyDocument;
 use meridian_kms::{AccountId, KeyId, RegionName};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::key_overrides::{RegionOverrides, SeededState};
 use crate::key_rules::{check_account, policy_text};
 use crate::origin::Origin;
 
@@ -82,16 +83,38 @@ pub struct KeyDefinition<Material> {
     #[serde(default)]
     #[schemars(inner(regex(pattern = r"^\d{12}$")))]
     pub shared_with: Vec<String>,
+    /// Only in a seed file: the key state in each of the key's regions. Default: `Enabled`.
+    #[serde(default)]
+    pub state: Option<SeededState>,
+    /// Only in a seed file: enables automatic rotation of a symmetric `AWS_KMS` key, with a period
+    /// of 90 to 2560 days. The first period starts with the cluster.
+    #[serde(default)]
+    pub rotation_period_days: Option<i32>,
+    /// Only in a seed file: what is different in a region, by its name.
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, RegionOverrides>")]
+    pub overrides: BTreeMap<RegionName, RegionOverrides>,
 }
 
 /// A grant.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeyGrant {
-    /// The grant name, which distinguishes it from the key's other grants.
+    /// The grant name. Default: none.
+    #[serde(default)]
     pub name: String,
-    /// The ARN of the grantee principal.
+    /// The ARN of the grantee principal. Default: required without `grantee_service`.
+    #[serde(default)]
     pub grantee: String,
+    /// The `GranteeServicePrincipal`. It requires `source_arn` and a retiring principal.
+    #[serde(default)]
+    pub grantee_service: Option<String>,
+    /// The `RetiringServicePrincipal`, instead of `retiring`.
+    #[serde(default)]
+    pub retiring_service: Option<String>,
+    /// The `SourceArn` constraint: the resource on whose behalf a service must call.
+    #[serde(default)]
+    pub source_arn: Option<String>,
     /// The ARN of the retiring principal.
     #[serde(default)]
     pub retiring: Option<String>,
@@ -104,6 +127,33 @@ pub struct KeyGrant {
     /// pairs.
     #[serde(default)]
     pub context_equals: BTreeMap<String, String>,
+}
+
+impl KeyGrant {
+    /// The principal or the service that gets the grant.
+    pub fn grantee(&self) -> &str {
+        self.grantee_service.as_deref().unwrap_or(&self.grantee)
+    }
+
+    /// Whether it has a field that version 1 of the seed format lacks.
+    pub fn has_service_fields(&self) -> bool {
+        self.grantee_service.is_some()
+            || self.retiring_service.is_some()
+            || self.source_arn.is_some()
+    }
+
+    pub(crate) fn mistake(&self) -> Option<&'static str> {
+        let can_be_retired = self.retiring.is_some() || self.retiring_service.is_some();
+        if self.grantee.is_empty() == self.grantee_service.is_none() {
+            Some("a grant needs either `grantee` or `grantee_service`")
+        } else if self.retiring.is_some() && self.retiring_service.is_some() {
+            Some("a grant cannot have both `retiring` and `retiring_service`")
+        } else if self.grantee_service.is_some() && !(can_be_retired && self.source_arn.is_some()) {
+            Some("`grantee_service` requires `source_arn`, and `retiring` or `retiring_service`")
+        } else {
+            None
+        }
+    }
 }
 
 impl<Material> KeyDefinition<Material> {
@@ -188,6 +238,8 @@ impl<Material> KeyDefinition<Material> {
         if let Some(Err(error)) = self.policy_text().map(|it| PolicyDocument::parse(&it)) {
             found.push(("policy", error.to_string()));
         }
+        let grants = self.grants.iter().filter_map(KeyGrant::mistake);
+        found.extend(grants.map(|what| ("grants", what.into())));
         found
     }
 }

@@ -17,7 +17,13 @@ pub(crate) const SCENARIO_FIELDS: EarlierFields = EarlierFields {
 };
 
 pub(crate) const SEED_FIELDS: EarlierFields = EarlierFields {
-    unknown: &["name", "multi_region"],
+    unknown: &[
+        "name",
+        "multi_region",
+        "state",
+        "rotation_period_days",
+        "overrides",
+    ],
     required: &["id", "account"],
 };
 

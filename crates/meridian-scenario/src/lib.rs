@@ -20,6 +20,7 @@ pub mod import;
 pub mod key;
 pub mod key_kind;
 pub mod key_name;
+pub mod key_overrides;
 pub mod key_requests;
 pub mod limit;
 pub mod nth_call;

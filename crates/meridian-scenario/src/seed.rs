@@ -13,11 +13,14 @@ mod account;
 mod accounts;
 mod check;
 mod directory;
+mod expiry;
 mod key;
+mod material_check;
 mod oidc_provider;
 mod reading;
 pub mod schema;
 mod secret_text;
+pub mod steps;
 mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +30,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 pub use account::{AccessKeyText, Account, Organization, Role, RoleSession, Root, User};
-pub use key::{SeededKey, SeededMaterial, derived_key_id};
+pub use expiry::Expiry;
+pub use key::{SeededKey, SeededMaterial, SeededMaterialState, derived_key_id};
 pub use oidc_provider::OidcProvider;
 pub use reading::{SeedError, read, read_document};
 pub use secret_text::SecretText;
@@ -39,8 +43,7 @@ pub const VERSION: u32 = 1;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Seed {
-    /// The format version: 1, or 4 if a key has `name`, `multi_region` or a numbered key material,
-    /// or has no `account`, or if an account has `oidc_providers`.
+    /// The format version: 4, or 1 for a file without the fields that version 4 added.
     pub version: u32,
     /// Whether requests must be authenticated.
     #[serde(default)]
@@ -75,7 +78,7 @@ impl Seed {
         keys.flat_map(|key| {
             key.name
                 .iter()
-                .chain(&key.aliases)
+                .chain(key.all_aliases())
                 .map(|name| (name, key.id()))
         })
     }

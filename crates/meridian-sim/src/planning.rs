@@ -158,6 +158,7 @@ impl World {
         self.in_context(surroundings, request, |cx| {
             cx.authority = Authority::Operator;
             cx.chosen = Some(chosen);
+            cx.effects.rotation_takes_ms = 0;
             view.plan(cx)
         })
     }

@@ -64,6 +64,9 @@ pub fn convert(kind: Kind, entry: &Entry, place: &Placement<'_>) -> Result<Seede
             && !is_imported,
         grants: Vec::new(),
         shared_with: Vec::new(),
+        state: None,
+        rotation_period_days: None,
+        overrides: Default::default(),
     })
 }
 

@@ -1,23 +1,22 @@
 //! Applies one entry of a seed file, at the leader of a region. Each step adds only what is missing.
 
+mod materials;
+
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use meridian_api::CallError;
-use meridian_crypto::KeySpec;
 use meridian_kms::{
-    AccountId, AliasRef, Change, Chosen, Grant, Key, KeyRef, Region, RegionName, Request, Response,
+    AccountId, AliasRef, Change, Chosen, Grant, Key, KeyRef, Region, RegionName, Request, Timestamp,
 };
-use meridian_proto::v1::{
-    CreateAliasRequest, EnableKeyRotationRequest, ImportKeyMaterialRequest,
-    RotateKeyOnDemandRequest,
-};
-use meridian_scenario::call::ImportType;
-use meridian_scenario::seed::{SeededKey, SeededMaterial};
-use meridian_scenario::{import, key_requests};
+use meridian_proto::v1::GetParametersForImportResponse;
+use meridian_scenario::key::KeyGrant;
+use meridian_scenario::key_requests;
+use meridian_scenario::seed::SeededKey;
+use meridian_scenario::seed::steps::{KeyCall, KeyStep};
 use meridian_serving::Views as _;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 
 use crate::seeding::seed_check;
 use crate::serving::kms::NodeKms;
@@ -44,29 +43,83 @@ pub struct KeySeeder<'a> {
     /// Held while an RSA key is created. That blocks the thread, and many in a row would keep Raft
     /// from its heartbeats.
     pub long_plan: &'a Mutex<()>,
+    /// Shared by the key's imports, because each response takes a new RSA key.
+    pub import_parameters: OnceCell<GetParametersForImportResponse>,
 }
 
 impl KeySeeder<'_> {
     pub async fn put(&self) -> anyhow::Result<()> {
-        let is_primary = *self.region() == self.key.region;
         let existed = self.found().is_some();
         if !existed && !self.create_or_await().await? {
             self.warn("it was deleted");
             return Ok(());
         }
-        for material in self.imported() {
-            self.unless_changed(self.import(material).await)?;
+        // Other key material must be refused before the key is rotated to it.
+        if let Some(found) = self
+            .found()
+            .filter(|_| existed && !self.key.has_implied_states())
+        {
+            seed_check::check_immutable(self.key, &found, self.region(), self.kms.vault())?;
         }
-        if is_primary {
-            self.unless_changed(self.rotate().await)?;
-            self.unless_changed(self.replicate(existed).await)?;
-            self.unless_changed(self.grant().await)?;
+        for step in self.key.steps(self.region(), self.now()) {
+            self.unless_changed(self.run(step, existed).await)?;
         }
-        self.unless_changed(self.name().await)?;
-        self.share().await?;
         let found = self.until(|_| true).await?;
         seed_check::check_immutable(self.key, &found, self.region(), self.kms.vault())?;
         self.keep_difference(seed_check::check_mutable(self.key, &found, self.region()))
+    }
+
+    async fn run(&self, step: KeyStep<'_>, existed: bool) -> anyhow::Result<()> {
+        let call = match step {
+            KeyStep::Import(material) => return self.import(material).await,
+            KeyStep::SetExpiry(material, expiry) => return self.set_expiry(material, expiry).await,
+            KeyStep::Expire(material) => return self.expire(material).await,
+            KeyStep::RotateAutomatically(material) => {
+                return self.rotate_automatically(material).await;
+            }
+            KeyStep::Share => return self.share().await,
+            KeyStep::Call(call) => call,
+        };
+        let (key, region) = (self.until(|_| true).await?, self.region());
+        let (is_needed, what) = match call {
+            KeyCall::RotateOnDemand(material) => return self.rotate_on_demand(material).await,
+            KeyCall::EnableRotation => (
+                key.shared.automatic.is_none(),
+                "enabling its rotation".into(),
+            ),
+            KeyCall::Replicate(to) => (
+                self.needs_replica(&key, to, existed).await?,
+                format!("replicating it to {to}"),
+            ),
+            KeyCall::Grant(grant) if grant.name.is_empty() => (
+                self.needs_grant(&key, grant)?,
+                format!("creating the grant for {}", grant.grantee()),
+            ),
+            KeyCall::Grant(grant) => (
+                self.needs_grant(&key, grant)?,
+                format!("creating the grant {}", grant.name),
+            ),
+            KeyCall::Alias(name) => (
+                self.needs_alias(&key, name)?,
+                format!("creating {name} in {region}"),
+            ),
+            KeyCall::Disable => (key.enabled, format!("disabling it in {region}")),
+            KeyCall::DeleteMaterial(material) => (
+                self.held_id(&key, material)?.is_some(),
+                format!("deleting key material in {region}"),
+            ),
+            KeyCall::ScheduleDeletion => (
+                key.deletion.is_none(),
+                format!("scheduling its deletion in {region}"),
+            ),
+        };
+        if is_needed {
+            let request = self.key.request(call);
+            operator::call(self.kms, self.account, request, &|| None)
+                .await
+                .context(what)?;
+        }
+        Ok(())
     }
 
     /// Creates the primary key, or waits for the replica. False if the key stays deleted.
@@ -79,7 +132,7 @@ impl KeySeeder<'_> {
             // Once the key exists, a taken alias looks like one that a client has moved.
             if keeps_deletion {
                 self.key
-                    .aliases
+                    .aliases_in(self.region())
                     .iter()
                     .try_for_each(|it| self.check_alias_is_free(it))?;
             }
@@ -142,6 +195,11 @@ impl KeySeeder<'_> {
         &self.kms.node().region
     }
 
+    fn now(&self) -> Timestamp {
+        let node = self.kms.node();
+        node.now(&node.view.newest())
+    }
+
     fn reference(&self) -> KeyRef {
         KeyRef {
             account: self.account,
@@ -190,166 +248,60 @@ impl KeySeeder<'_> {
         Ok(())
     }
 
-    /// Material that comes to this region by import.
-    fn imported(&self) -> impl Iterator<Item = &SeededMaterial> {
-        let external = self.key.is_external();
-        let materials = self.key.materials.iter();
-        materials.filter(move |it| external && it.is_for(self.region()))
+    async fn needs_replica(
+        &self,
+        key: &Key,
+        replica: &RegionName,
+        existed: bool,
+    ) -> anyhow::Result<bool> {
+        if key.shared.is_in(replica) {
+            return Ok(false);
+        }
+        let stays_deleted = existed
+            && !self.file_has_changed
+            && self.kms.node().directory.names().contains(replica)
+            && operator::ask(self.kms, replica, key.key).await?.was_deleted;
+        Ok(!stays_deleted)
     }
 
-    async fn import(&self, material: &SeededMaterial) -> anyhow::Result<()> {
-        let bytes = material.decode().context("material was checked")?;
-        let key_id = self.key.id().to_string();
-        let read = self.key.read(material).context("material was checked")?;
-        let vault = self.kms.vault();
-        let ids = vault.possible_material_ids(&self.key.id(), &read);
-        let knows = |key: &Key| key.shared.materials.iter().any(|it| ids.contains(&it.id));
-        let is_primary = *self.region() == self.key.region;
-        let key = match self.until(|key| is_primary || knows(key)).await {
-            Ok(key) => key,
-            Err(timeout) => {
-                // If the primary region has finished, a client has deleted this pending material.
-                let answer = operator::ask(self.kms, &self.key.region, self.reference()).await?;
-                return match answer.seeded_regions {
-                    Some(_) => self.keep_difference(Err(timeout)),
-                    None => Err(timeout),
-                };
-            }
+    fn needs_grant(&self, key: &Key, grant: &KeyGrant) -> anyhow::Result<bool> {
+        let (name, region) = (&grant.name, self.region());
+        if key
+            .grants
+            .values()
+            .any(|it| seed_check::is_same_grant(grant, it))
+        {
+            return Ok(false);
+        }
+        // As on AWS, several grants can have one name.
+        let listed = self.key.grants_in(region);
+        let conflicts = |found: &Grant| {
+            found.name.as_ref() == Some(name)
+                && !listed.iter().any(|it| seed_check::is_same_grant(it, found))
         };
-        if ids.iter().any(|id| key.sealed(id).is_some()) {
-            return Ok(());
+        if !key.grants.values().any(conflicts) {
+            return Ok(true);
         }
-        if is_primary && knows(&key) && !self.file_has_changed {
-            self.warn("its imported key material was deleted or has expired");
-            return Ok(());
-        }
-        // Keys that are not symmetric have one material for life.
-        let is_symmetric = key.shared.spec == KeySpec::SymmetricDefault;
-        let import_type = is_symmetric.then(|| match knows(&key) {
-            true => ImportType::Existing,
-            false => ImportType::New,
-        });
-        let what = || format!("importing its key material in {}", self.region());
-        let request = import::parameters_request(&key_id, &bytes);
-        let parameters = self.call(Request::GetParametersForImport(request), what);
-        let Response::GetParametersForImport(parameters) = parameters.await? else {
-            bail!("unexpected response to GetParametersForImport");
-        };
-        let wrapped = import::wrap(&parameters, &bytes)?;
-        let request = ImportKeyMaterialRequest {
-            key_id: Some(key_id),
-            import_type: import_type.map(|it| it.name().to_owned()),
-            ..Default::default()
-        };
-        let request = import::import_request(request, parameters.import_token, wrapped);
-        let request = Request::ImportKeyMaterial(request);
-        let chosen = || {
-            Some(Chosen {
-                id: self.key.id(),
-                material: None,
-            })
-        };
-        let imported = operator::call(self.kms, self.account, request, &chosen).await;
-        imported.with_context(what)?;
-        Ok(())
+        let conflict =
+            anyhow!("the grant {name} already exists in {region} with different properties");
+        self.keep_difference(Err(conflict)).map(|()| false)
     }
 
-    async fn rotate(&self) -> anyhow::Result<()> {
-        let (id, vault) = (self.key.id(), self.kms.vault());
-        let key_id = Some(id.to_string());
-        for material in &self.key.rotated_to {
-            let key = self.until(|it| it.shared.rotation.is_none()).await?;
-            let read = self.key.read(material).context("material was checked")?;
-            let ids = vault.possible_material_ids(&id, &read);
-            if ids.iter().any(|it| key.shared.material(it).is_some()) {
-                continue;
-            }
-            let request = Request::RotateKeyOnDemand(RotateKeyOnDemandRequest {
-                key_id: key_id.clone(),
-            });
-            let chosen = || {
-                let material = self.key.read(material);
-                Some(Chosen { id, material })
-            };
-            let rotated = operator::call(self.kms, self.account, request, &chosen).await;
-            rotated.context("rotating it")?;
-            self.until(|it| it.shared.rotation.is_none()).await?;
+    fn needs_alias(&self, key: &Key, name: &str) -> anyhow::Result<bool> {
+        if key.aliases.iter().any(|alias| alias.as_str() == name) {
+            return Ok(false);
         }
-        let is_disabled = || self.found().is_some_and(|it| it.shared.automatic.is_none());
-        if self.key.rotates_automatically && is_disabled() {
-            let request = Request::EnableKeyRotation(EnableKeyRotationRequest {
-                key_id,
-                ..Default::default()
-            });
-            self.call(request, || "enabling its rotation".into())
-                .await?;
+        match self.check_alias_is_free(name) {
+            Ok(()) => Ok(true),
+            taken => self.keep_difference(taken).map(|()| false),
         }
-        Ok(())
-    }
-
-    async fn replicate(&self, existed: bool) -> anyhow::Result<()> {
-        for replica in &self.key.replicas {
-            let key = self.found().context("the key was there")?;
-            if key.shared.primary != *replica && !key.shared.replicas.contains_key(replica) {
-                if existed
-                    && !self.file_has_changed
-                    && self.kms.node().directory.names().contains(replica)
-                    && operator::ask(self.kms, replica, key.key).await?.was_deleted
-                {
-                    continue;
-                }
-                let request = key_requests::replicate_key(self.key, self.key.id(), replica);
-                let what = || format!("replicating it to {replica}");
-                self.call(Request::ReplicateKey(request), what).await?;
-            }
-        }
-        Ok(())
-    }
-
-    async fn grant(&self) -> anyhow::Result<()> {
-        for grant in &self.key.grants {
-            let (name, region) = (&grant.name, self.region());
-            let key = self.found().context("the key was there")?;
-            let named = |it: &&Grant| it.name.as_deref() == Some(name);
-            match key.grants.values().find(named) {
-                Some(found) if seed_check::is_same_grant(grant, found) => {}
-                Some(_) => self.keep_difference(Err(anyhow!(
-                    "the grant {name} already exists in {region} with different properties"
-                )))?,
-                None => {
-                    let request = key_requests::create_grant(self.key.id(), grant);
-                    let what = || format!("creating the grant {name}");
-                    self.call(Request::CreateGrant(request), what).await?;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    async fn name(&self) -> anyhow::Result<()> {
-        let key = self.until(|_| true).await?;
-        for name in &self.key.aliases {
-            if !key.aliases.iter().any(|alias| alias.as_str() == name) {
-                if let Err(taken) = self.check_alias_is_free(name) {
-                    self.keep_difference(Err(taken))?;
-                    continue;
-                }
-                let request = CreateAliasRequest {
-                    alias_name: Some(name.to_owned()),
-                    target_key_id: Some(self.key.id().to_string()),
-                };
-                let what = || format!("creating {name} in {}", self.region());
-                self.call(Request::CreateAlias(request), what).await?;
-            }
-        }
-        Ok(())
     }
 
     /// Shares it as AWS RAM does.
     async fn share(&self) -> anyhow::Result<()> {
         let consumers = self.key.consumers().context("accounts were checked")?;
         let found = self.until(|_| true).await?;
-        if consumers.is_empty() || !found.consumers.is_empty() {
+        if !found.consumers.is_empty() {
             return Ok(());
         }
         let change = Change::KeyShared {
@@ -357,14 +309,5 @@ impl KeySeeder<'_> {
             consumers,
         };
         Ok(operator::commit(self.kms, change).await?)
-    }
-
-    async fn call(
-        &self,
-        request: Request,
-        what: impl FnOnce() -> String,
-    ) -> anyhow::Result<Response> {
-        let answer = operator::call(self.kms, self.account, request, &|| None).await;
-        answer.with_context(what)
     }
 }

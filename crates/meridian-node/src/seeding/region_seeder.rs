@@ -93,6 +93,7 @@ async fn put_one(
         account: reference.account,
         file_has_changed: recorded.is_some() || seeded.has_finished,
         long_plan,
+        import_parameters: Default::default(),
     };
     seeder.put().await.with_context(|| FailedKey {
         id: key.id(),

@@ -34,7 +34,9 @@ impl SeededKeys {
         let account = alias.account.or(own);
         let keys = keys.filter(|key| account.is_none() || account == key.owner());
         let rank = |key: &&SeededKey| {
-            let is_elsewhere = key.regions().all(|it| it.as_str() != region);
+            let here = key.regions().find(|it| it.as_str() == region);
+            let is_elsewhere =
+                here.is_none_or(|it| key.aliases_in(it).iter().all(|it| it != alias.name));
             (is_elsewhere, key.owner() != Some(self.seed.default_account))
         };
         keys.min_by_key(rank).map(SeededKey::reference)
@@ -51,7 +53,7 @@ impl Bindings {
             self.add_key(key.name.as_deref(), reference);
             self.owners.insert(reference.account);
             by_reference.insert(reference, index);
-            for alias in &key.aliases {
+            for alias in key.all_aliases() {
                 by_alias.entry(alias.clone()).or_default().push(index);
             }
             for (number, given) in key.numbered_materials() {

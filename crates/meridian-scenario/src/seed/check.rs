@@ -3,18 +3,17 @@
 use std::collections::BTreeSet;
 
 use meridian_crypto::KeySpec;
+use meridian_iam::PolicyDocument;
 use meridian_input::limits::KEYS;
 
 use crate::check::MistakeAt;
-use crate::key_rules::{check_account, check_alias, check_spec_and_usage};
+use crate::key::KeyGrant;
+use crate::key_overrides::SeededState;
+use crate::key_rules::{check_account, check_alias, check_spec_and_usage, policy_text};
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::seed::Seed;
 use crate::seed::key::SeededKey;
-
-/// Materials of a key that can rotate: the current one and the next.
-const MATERIALS_MAX: usize = 2;
-
-const SYMMETRIC: &str = "SYMMETRIC_DEFAULT";
+use crate::seed::material_check::check_materials;
 
 /// Finds the first mistake.
 pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
@@ -40,20 +39,18 @@ pub(crate) fn check(seed: &Seed) -> Result<(), MistakeAt> {
         let wrong = |field, what| at("keys", index, field, what);
         let label = key.name.clone().or(key.id.map(|id| id.to_string()));
         let label = label.unwrap_or_else(|| (index + 1).to_string());
-        check_key(key).map_err(|(field, what)| wrong(field, format!("key {label}: {what}")))?;
+        check_key(key, seed.version)
+            .map_err(|(field, what)| wrong(field, format!("key {label}: {what}")))?;
         if key.name.as_ref().is_some_and(|name| !names.insert(name)) {
             return Err(wrong("name", format!("duplicate key name {label:?}")));
-        }
-        if seed.version < VERSION_WITH_SHARED_KEYS && has_numbered_material(key) {
-            let what = format!("numbered key material needs version {VERSION_WITH_SHARED_KEYS}");
-            return Err(wrong("materials", what));
         }
         if !keys.insert(key.id()) {
             return Err(wrong("id", format!("duplicate key {}", key.id())));
         }
-        for (alias, region) in key.aliases.iter().flat_map(|alias| {
-            let regions = key.regions();
-            regions.map(move |region| (alias, region))
+        for (alias, region) in key.regions().flat_map(|region| {
+            key.aliases_in(region)
+                .iter()
+                .map(move |alias| (alias, region))
         }) {
             if !aliases.insert((&key.account, region, alias)) {
                 return Err(wrong(
@@ -86,16 +83,27 @@ fn check_providers(seed: &Seed, account: usize) -> Result<(), MistakeAt> {
     Ok(())
 }
 
-fn has_numbered_material(key: &SeededKey) -> bool {
-    key.materials.iter().any(|it| it.number.is_some())
-}
-
 /// An error has the field that is wrong.
-fn check_key(key: &SeededKey) -> Result<(), (&'static str, String)> {
+fn check_key(key: &SeededKey, version: u32) -> Result<(), (&'static str, String)> {
     if let Some(mistake) = key.mistakes().into_iter().next() {
         return Err(mistake);
     }
-    for alias in &key.aliases {
+    if version < VERSION_WITH_SHARED_KEYS && key.grants.iter().any(KeyGrant::has_service_fields) {
+        let what = format!(
+            "a grant with a service or `source_arn` needs version {VERSION_WITH_SHARED_KEYS}"
+        );
+        return Err(("grants", what));
+    }
+    check_overrides(key).map_err(|what| ("overrides", what))?;
+    check_rotation(key).map_err(|what| ("rotation_period_days", what.into()))?;
+    let is_disabled = key.state_in(&key.region) == Some(SeededState::Disabled);
+    if is_disabled && key.is_external() && key.materials.is_empty() {
+        return Err((
+            "state",
+            "an `EXTERNAL` key without `materials` cannot be disabled".into(),
+        ));
+    }
+    for alias in key.all_aliases() {
         // Any other alias can be stored, and gets a warning if AWS would reject it.
         let name = alias.strip_prefix("alias/").unwrap_or_default();
         if name.is_empty() || name.starts_with("aws/") || name.contains(':') {
@@ -105,49 +113,35 @@ fn check_key(key: &SeededKey) -> Result<(), (&'static str, String)> {
     // An unknown spec would otherwise be reported as wrong key material.
     let fit = check_spec_and_usage(Some(key.spec()), Some(key.usage()));
     if KeySpec::from_name(key.spec()).is_some() {
-        check_materials(key).map_err(|what| ("materials", what))?;
+        check_materials(key, version).map_err(|what| ("materials", what))?;
     }
     fit.map_err(|what| ("spec", what))
 }
 
-fn check_materials(key: &SeededKey) -> Result<(), String> {
-    // A scenario rotates to its last material, while a seed's second one is pending.
-    if key.materials.len() > 1 && has_numbered_material(key) {
-        return Err("a seed file cannot rotate a key: list one number, or give `bytes` for the current and the pending key material".into());
-    }
-    let most = match key.origin.as_str() {
-        "EXTERNAL" if key.spec() == SYMMETRIC => MATERIALS_MAX,
-        _ => 1,
-    };
-    if key.materials.len() > most {
-        return Err(format!(
-            "too many `materials`; this kind of key can have {most}"
-        ));
-    }
-    for material in &key.materials {
-        if key.read(material).is_none() {
-            return Err(match key.spec() {
-                SYMMETRIC => "the key material must be 32 bytes in base64".into(),
-                spec => format!("the key material is not a valid {spec} key in base64"),
-            });
-        }
-        let Some(imported) = &material.regions else {
-            continue;
-        };
-        if !key.is_external() {
-            return Err("`regions` of key material requires `origin: EXTERNAL`".into());
-        }
-        if let Some(region) = imported
-            .iter()
-            .find(|it| key.regions().all(|own| own != *it))
-        {
+fn check_overrides(key: &SeededKey) -> Result<(), String> {
+    for (region, own) in &key.overrides {
+        if key.regions().all(|it| it != region) {
             return Err(format!(
-                "the key material lists {region}, which is not a region of the key"
+                "`overrides` lists {region}, which is not a region of the key"
             ));
         }
-        if !imported.contains(&key.region) {
-            return Err("`regions` of key material must include the primary region".into());
+        if let Some(policy) = &own.policy {
+            PolicyDocument::parse(&policy_text(policy))
+                .map_err(|it| format!("in {region}: {it}"))?;
+        }
+        if let Some(what) = own.grants.iter().flatten().find_map(KeyGrant::mistake) {
+            return Err(format!("in {region}: {what}"));
         }
     }
     Ok(())
+}
+
+fn check_rotation(key: &SeededKey) -> Result<(), &'static str> {
+    match key.rotation_period_days {
+        Some(_) if key.is_external() || key.spec() != KeySpec::SymmetricDefault.name() => {
+            Err("only a symmetric `AWS_KMS` key can rotate automatically")
+        }
+        None | Some(90..=2560) => Ok(()),
+        Some(_) => Err("`rotation_period_days` must be from 90 to 2560"),
+    }
 }

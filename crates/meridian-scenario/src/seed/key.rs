@@ -1,18 +1,21 @@
 //! What only the keys of a seed file have: a fixed ID, and the bytes of their key material.
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
-use meridian_crypto::{KeySpec, Material};
+use meridian_crypto::{KeySpec, Material, MaterialId, Vault};
 use meridian_kms::{KeyId, KeyRef, RegionName};
 use schemars::{JsonSchema, Schema};
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{MapAccess, Visitor};
+use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use crate::key::KeyDefinition;
 use crate::request::material;
+use crate::seed::expiry::Expiry;
 use crate::seed::secret_text::SecretText;
 
 /// A key of a seed file.
@@ -30,21 +33,48 @@ pub fn derived_key_id(name: &str, is_multi_region: bool) -> KeyId {
 }
 
 /// Key material: these fields, or a number that stands for 32 fixed bytes, as in a scenario.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, remote = "Self")]
 #[schemars(rename = "SeededMaterial", transform = allow_number)]
 pub struct SeededMaterial {
     /// The key material in base64: 32 bytes for a symmetric key, the bytes of an HMAC key, a PKCS#8
     /// private key for an RSA or elliptic curve key, or the seed of an ML-DSA or ML-KEM key.
+    /// Default: required without `number`.
+    #[serde(default)]
     pub bytes: SecretText,
-    /// For an `EXTERNAL` key: the regions where it is imported, which must include the primary
-    /// region. Default: all of the key's regions.
+    /// For an `EXTERNAL` key: the regions where it is imported. Pending key material must be in the
+    /// primary region. Default: all of the key's regions.
     #[serde(default)]
     #[schemars(with = "Option<Vec<String>>")]
     pub regions: Option<Vec<RegionName>>,
-    /// The number that the file gives instead of the fields.
-    #[serde(skip)]
+    /// Instead of `bytes`: a number that stands for 32 fixed bytes.
     pub(crate) number: Option<u64>,
+    /// The `KeyMaterialState`. Default: by its position.
+    pub state: Option<SeededMaterialState>,
+    /// For a symmetric `EXTERNAL` key: the `KeyMaterialDescription`.
+    pub description: Option<String>,
+    /// For an `EXTERNAL` key: a time such as `2030-01-31T12:00:00Z`, or a duration from the start of
+    /// the cluster such as `30d`. With `0s` or a past time, it has expired. A time more than 365
+    /// days ahead counts as 365 days. Default: never.
+    #[schemars(with = "Option<String>")]
+    pub expires: Option<Expiry>,
+    /// Replaces `expires` in the regions that it lists.
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, String>")]
+    pub expires_by_region: BTreeMap<RegionName, Expiry>,
+}
+
+/// The states of key material that a seed file can set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum SeededMaterialState {
+    /// It only decrypts.
+    NonCurrent,
+    /// It encrypts and decrypts.
+    Current,
+    /// The next rotation of an `EXTERNAL` key makes it current. While a region lacks it, it is
+    /// `PENDING_MULTI_REGION_IMPORT_AND_ROTATION`.
+    PendingRotation,
 }
 
 fn allow_number(schema: &mut Schema) {
@@ -75,7 +105,19 @@ impl<'de> Visitor<'de> for NumberOrFields {
 
     fn visit_map<A: MapAccess<'de>>(self, fields: A) -> Result<SeededMaterial, A::Error> {
         // The derived function, which `remote = "Self"` keeps out of the trait.
-        SeededMaterial::deserialize(MapAccessDeserializer::new(fields))
+        let mut read = SeededMaterial::deserialize(MapAccessDeserializer::new(fields))?;
+        match (read.number, read.bytes.as_str().is_empty()) {
+            (Some(number), true) => {
+                read.bytes = SeededMaterial::from_bytes(&material(number)).bytes
+            }
+            (None, false) => {}
+            _ => {
+                return Err(A::Error::custom(
+                    "key material needs either `bytes` or `number`",
+                ));
+            }
+        }
+        Ok(read)
     }
 }
 
@@ -103,6 +145,29 @@ impl SeededKey {
         Material::read(KeySpec::from_name(self.spec())?, &given.decode()?)
     }
 
+    /// The ID that given material has in every cluster.
+    pub fn material_id(&self, given: &SeededMaterial) -> Option<MaterialId> {
+        Some(Vault::seeded_material_id(&self.id(), &self.read(given)?))
+    }
+
+    /// Whether `materials` has the meaning of version 1: the current one, then the pending one.
+    pub fn has_implied_states(&self) -> bool {
+        let is_plain = |it: &SeededMaterial| it.state.is_none() && it.number.is_none();
+        self.is_external() && self.materials.iter().all(is_plain)
+    }
+
+    /// The key material that the next rotation makes current.
+    pub fn pending_material(&self) -> Option<&SeededMaterial> {
+        let last = self.materials.get(1..)?.last()?;
+        let is_pending = last.state == Some(SeededMaterialState::PendingRotation);
+        (is_pending || self.has_implied_states()).then_some(last)
+    }
+
+    /// The non-current key materials, and last the current one.
+    pub fn permanent_materials(&self) -> &[SeededMaterial] {
+        &self.materials[..self.materials.len() - usize::from(self.pending_material().is_some())]
+    }
+
     /// Each material with the number that steps use for it: its own, or its position from 1.
     pub(crate) fn numbered_materials(&self) -> impl Iterator<Item = (u64, &SeededMaterial)> {
         let materials = (1..).zip(self.materials.iter().chain(&self.rotated_to));
@@ -115,8 +180,7 @@ impl SeededMaterial {
     pub fn from_bytes(bytes: &[u8]) -> SeededMaterial {
         SeededMaterial {
             bytes: SecretText::new(STANDARD.encode(bytes)),
-            regions: None,
-            number: None,
+            ..SeededMaterial::default()
         }
     }
 
@@ -130,6 +194,10 @@ impl SeededMaterial {
         let length = STANDARD_NO_PAD.decode_slice(digits.trim_end_matches('='), &mut bytes);
         bytes.truncate(length.ok()?);
         Some(bytes)
+    }
+
+    pub fn expiry_in(&self, region: &RegionName) -> Option<Expiry> {
+        self.expires_by_region.get(region).copied().or(self.expires)
     }
 
     /// Is it imported there?

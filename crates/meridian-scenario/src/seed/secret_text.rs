@@ -7,6 +7,7 @@ use serde::{Deserialize, Deserializer};
 use zeroize::Zeroizing;
 
 /// Wiped on drop; it cannot be printed, cloned or serialized.
+#[derive(Default)]
 pub struct SecretText(Zeroizing<String>);
 
 impl SecretText {

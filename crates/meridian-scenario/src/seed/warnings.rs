@@ -56,16 +56,24 @@ impl Seed {
                 }
             }
         }
+        let mut unknown_services = Vec::new();
         for key in &self.keys {
-            if let Some(policy) = key.policy_text() {
+            let own = key
+                .overrides
+                .iter()
+                .map(|(region, it)| (region, &it.policy));
+            for (region, policy) in own.chain([(&key.region, &key.policy)]) {
+                let Some(policy) = policy.as_ref().map(policy_text) else {
+                    continue;
+                };
                 let validated = PolicyDocument::validate(&policy).and_then(|it| {
-                    validate_principals(&policy, key.region.as_str(), &|_| false).map(|()| it)
+                    validate_principals(&policy, region.as_str(), &|_| false).map(|()| it)
                 });
                 check(format!("the policy of key {}", key.id()), validated);
+                unknown_services.extend(unknown_service_warnings(&policy));
             }
         }
-        let policies = self.keys.iter().filter_map(|it| it.policy_text());
-        warnings.extend(policies.flat_map(|it| unknown_service_warnings(&it)));
+        warnings.extend(unknown_services);
         warnings
     }
 }

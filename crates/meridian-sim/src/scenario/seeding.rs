@@ -1,13 +1,11 @@
 //! Creates the keys of a seed file before a scenario starts, with the requests of a real node.
 
-use meridian_crypto::KeySpec;
-use meridian_kms::{Change, Chosen, CommitResult, Inquiry, Plan, PlanAnswers, Request, Response};
-use meridian_proto::v1::{
-    CreateAliasRequest, EnableKeyRotationRequest, ImportKeyMaterialRequest,
-    RotateKeyOnDemandRequest,
+use meridian_kms::{
+    Change, Chosen, CommitResult, Inquiry, Plan, PlanAnswers, Request, Response, SeedStep,
 };
 use meridian_scenario::call::ImportType;
-use meridian_scenario::seed::{SeededKey, SeededMaterial};
+use meridian_scenario::seed::steps::{KeyCall, KeyStep};
+use meridian_scenario::seed::{Expiry, SeededKey, SeededMaterial};
 use meridian_scenario::{import, key_requests};
 
 use crate::event::Origin;
@@ -18,98 +16,97 @@ use crate::wrapping;
 /// The node that leads each region before any fault.
 const LEADER: usize = 0;
 
+const INVALID_MATERIAL: &str = "invalid key material";
+
 impl World {
     /// Returns once every node of the key's regions has all of it.
     pub(super) fn seed_key(&mut self, key: &SeededKey) -> Result<(), String> {
         let regions: Vec<usize> = key.regions().filter_map(|it| self.index_of(it)).collect();
-        let (id, primary) = (key.id(), regions[0]);
         let given = key.materials.first().filter(|_| !key.is_external());
-        self.seed_request(
-            primary,
-            key,
-            &Request::CreateKey(key_requests::create_key(key)),
-            given,
-        )?;
-        self.seed_imports(primary, key, ImportType::New)?;
-        self.seed_rotations(primary, key)?;
-        for (replica, region) in key.replicas.iter().zip(&regions[1..]) {
-            let request = Request::ReplicateKey(key_requests::replicate_key(key, id, replica));
-            self.seed_request(primary, key, &request, None)?;
-            self.await_replication(key)?;
-            self.seed_imports(*region, key, ImportType::Existing)?;
-        }
-        for grant in &key.grants {
-            let request = Request::CreateGrant(key_requests::create_grant(id, grant));
-            self.seed_request(primary, key, &request, None)?;
-        }
+        let request = Request::CreateKey(key_requests::create_key(key));
+        self.seed_request(regions[0], key, &request, given)?;
         for region in regions {
-            for alias in &key.aliases {
-                let request = Request::CreateAlias(CreateAliasRequest {
-                    alias_name: Some(alias.clone()),
-                    target_key_id: Some(id.to_string()),
-                });
-                self.seed_request(region, key, &request, None)?;
+            let now = self.groups[region].clock(LEADER, self.now_ms);
+            for step in key.steps(&self.names[region], now) {
+                self.seed_step(region, key, step)?;
             }
-            if let Some(consumers) = key.consumers().filter(|it| !it.is_empty()) {
-                let key = key.reference();
-                self.commit_now(region, Change::KeyShared { key, consumers });
-            }
+            self.await_replication(key)?;
         }
-        self.await_replication(key)
+        Ok(())
     }
 
-    fn seed_imports(
+    fn seed_step(
         &mut self,
         region: usize,
         key: &SeededKey,
-        import_type: ImportType,
+        step: KeyStep<'_>,
     ) -> Result<(), String> {
-        let (name, key_id) = (self.names[region].clone(), key.id().to_string());
-        let is_symmetric = key.spec() == KeySpec::SymmetricDefault.name();
-        for material in key
-            .materials
-            .iter()
-            .filter(|it| key.is_external() && it.is_for(&name))
-        {
-            let bytes = material.decode().ok_or("invalid key material")?;
-            let request =
-                Request::GetParametersForImport(import::parameters_request(&key_id, &bytes));
-            let Response::GetParametersForImport(parameters) =
-                self.seed_request(region, key, &request, None)?
-            else {
-                return Err("unexpected response to GetParametersForImport".into());
-            };
-            let request = ImportKeyMaterialRequest {
-                key_id: Some(key_id.clone()),
-                import_type: is_symmetric.then(|| import_type.name().into()),
-                ..Default::default()
-            };
-            let request = import::import_request(
-                request,
-                parameters.import_token,
-                wrapping::wrap_secret(&bytes),
-            );
-            self.seed_request(region, key, &Request::ImportKeyMaterial(request), None)?;
-        }
-        Ok(())
+        let change = match step {
+            KeyStep::Import(material) => return self.seed_import(region, key, material, None),
+            KeyStep::SetExpiry(material, expiry) => {
+                return self.seed_import(region, key, material, Some(expiry));
+            }
+            KeyStep::Call(call @ KeyCall::RotateOnDemand(material)) => {
+                self.seed_request(region, key, &key.request(call), Some(material))?;
+                return self.await_replication(key);
+            }
+            KeyStep::Call(call) => {
+                return self
+                    .seed_request(region, key, &key.request(call), None)
+                    .map(drop);
+            }
+            KeyStep::RotateAutomatically(material) => {
+                let material = key.read(material).ok_or(INVALID_MATERIAL)?;
+                let Group { vault, entropy, .. } = &mut self.groups[region];
+                Change::Seeded(SeedStep::rotation(
+                    key.reference(),
+                    &material,
+                    vault,
+                    entropy,
+                ))
+            }
+            KeyStep::Expire(material) => Change::MaterialExpires {
+                key: key.reference(),
+                material: key.material_id(material).ok_or(INVALID_MATERIAL)?,
+            },
+            KeyStep::Share => Change::KeyShared {
+                key: key.reference(),
+                consumers: key.consumers().unwrap_or_default(),
+            },
+        };
+        self.commit_now(region, change);
+        self.await_replication(key)
     }
 
-    fn seed_rotations(&mut self, region: usize, key: &SeededKey) -> Result<(), String> {
-        let key_id = Some(key.id().to_string());
-        for material in &key.rotated_to {
-            let key_id = key_id.clone();
-            let request = Request::RotateKeyOnDemand(RotateKeyOnDemandRequest { key_id });
-            self.seed_request(region, key, &request, Some(material))?;
-            self.await_replication(key)?;
-        }
-        if key.rotates_automatically {
-            let request = Request::EnableKeyRotation(EnableKeyRotationRequest {
-                key_id,
-                ..Default::default()
-            });
-            self.seed_request(region, key, &request, None)?;
-        }
-        Ok(())
+    fn seed_import(
+        &mut self,
+        region: usize,
+        key: &SeededKey,
+        material: &SeededMaterial,
+        expiry: Option<Expiry>,
+    ) -> Result<(), String> {
+        let bytes = material.decode().ok_or(INVALID_MATERIAL)?;
+        let request = Request::GetParametersForImport(import::parameters_request(
+            &key.id().to_string(),
+            &bytes,
+        ));
+        let Response::GetParametersForImport(parameters) =
+            self.seed_request(region, key, &request, None)?
+        else {
+            return Err("unexpected response to GetParametersForImport".into());
+        };
+        let import_type = match self.names[region] == key.region && expiry.is_none() {
+            true => ImportType::New,
+            false => ImportType::Existing,
+        };
+        let now = self.groups[region].clock(LEADER, self.now_ms);
+        let request = import::import_request(
+            key.import_request(material, import_type, expiry, now),
+            parameters.import_token,
+            wrapping::wrap_secret(&bytes),
+        );
+        self.seed_request(region, key, &Request::ImportKeyMaterial(request), None)
+            .map(drop)
     }
 
     /// `material` takes the place of the material that KMS would generate.

@@ -100,7 +100,7 @@ FASTER = {
 }
 
 # Only --all runs these pages, which start the AWS CLI many times.
-SLOW = ("docs/guide/import-and-rotate.md",)
+SLOW = ("docs/guide/import-and-rotate.md", "docs/guide/failover.md")
 
 # The page's own commands start and stop such a cluster.
 DETACH = "meridian up --detach"

@@ -27,6 +27,13 @@ pub struct Placement<'a> {
 /// # Errors
 /// The first mistake.
 pub fn read_any_seed(text: &str, placement: &Placement<'_>) -> Result<Seed, SeedError> {
+    read_either(text, placement).map_err(|error| match seed::import::conversion_hint(text) {
+        Some(hint) => SeedError::Meaning(hint.into()),
+        None => error,
+    })
+}
+
+fn read_either(text: &str, placement: &Placement<'_>) -> Result<Seed, SeedError> {
     let root = yaml::parse(text)?;
     let has = |name| root.get(name).is_some();
     match (has("Keys") || has("Aliases")) && !has("version") {

@@ -9,7 +9,7 @@
 //! | an enclave and its operator | `attestation_document`, `attestation_root` |
 //! | policies | `policy_document`, `identity_policy` |
 //! | other machines | `fact`, `xks_answer` |
-//! | files | `history`, `log_entry`, `scenario`, `seed`, `trail` |
+//! | files | `history`, `log_entry`, `scenario`, `seed`, `seed_import`, `trail` |
 //! | any file or flag | `text_file`, `value`, `yaml` |
 //!
 //! HTTP, gRPC and the messages between nodes are read by the libraries beneath;
@@ -39,6 +39,7 @@ mod private_key;
 mod public_key;
 mod scenario;
 mod seed;
+mod seed_import;
 mod text_file;
 mod trail;
 mod value;
@@ -88,6 +89,7 @@ targets! {
     public_key,
     scenario,
     seed,
+    seed_import,
     text_file,
     value,
     trail,

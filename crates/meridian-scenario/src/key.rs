@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use meridian_iam::PolicyDocument;
 use meridian_kms::{AccountId, KeyId, RegionName};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::Value;
 
 use crate::key_overrides::{RegionOverrides, SeededState};
@@ -97,7 +97,7 @@ pub struct KeyDefinition<Material> {
 }
 
 /// A grant.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeyGrant {
     /// The grant name. Default: none.

@@ -14,12 +14,14 @@ mod accounts;
 mod check;
 mod directory;
 mod expiry;
+pub mod import;
 mod key;
 mod material_check;
 mod oidc_provider;
 mod reading;
 pub mod schema;
 mod secret_text;
+mod snapshots;
 pub mod steps;
 mod warnings;
 

@@ -5,7 +5,7 @@ use clap::{Parser, Subcommand};
 use crate::args::OutputFormat;
 use crate::commands::{
     chaos, clock, completions, demo, down, env, health, hunt, judge, key, logs, member, node,
-    replay, reset, run, scenario, secrets, simulate, snapshot, status, test, up, verdict,
+    replay, reset, run, scenario, secrets, seed, simulate, snapshot, status, test, up, verdict,
 };
 
 #[derive(Parser)]
@@ -92,6 +92,8 @@ pub enum Command {
     /// `meridian up --from FILE` and `meridian test --from FILE` start from a snapshot. For a
     /// multi-process cluster, `meridian snapshot restore` fills the data directory of each node.
     Snapshot(snapshot::SnapshotArgs),
+    /// Create a seed file from your existing keys
+    Seed(seed::SeedArgs),
     /// Run a short guided demo
     Demo(demo::DemoArgs),
     /// Test Meridian itself in a deterministic simulation
@@ -144,6 +146,7 @@ impl Command {
             Self::Run(_)
             | Self::Node(_)
             | Self::Secrets(_)
+            | Self::Seed(_)
             | Self::Demo(_)
             | Self::Health(_)
             | Self::Completions(_) => OutputFormat::Table,

@@ -18,6 +18,7 @@ pub mod reset;
 pub mod run;
 pub mod scenario;
 pub mod secrets;
+pub mod seed;
 pub mod simulate;
 pub mod snapshot;
 pub mod status;
@@ -55,6 +56,7 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Node(args) => node::run(args).await,
         Command::Member(args) => member::run(args).await,
         Command::Secrets(args) => secrets::run(&args),
+        Command::Seed(args) => seed::run(&args),
         Command::Key(args) => key::run(args).await,
         Command::Chaos(args) => chaos::run(args).await,
         Command::Status(args) => status::run(args).await,
@@ -81,6 +83,7 @@ fn first_activity(command: &Command) -> Option<&'static str> {
         Command::Reset(_) => "resetting the cluster",
         Command::Snapshot(_) => "saving or restoring the snapshot",
         Command::Secrets(_) => "creating keys and certificates",
+        Command::Seed(_) => "importing the keys",
         Command::Judge(_) => "reading the history",
         Command::Simulate(_) => "simulating",
         Command::Scenario(_) | Command::Replay(_) => "preparing the scenario",

@@ -26,7 +26,7 @@ const GROUPS: &[Group] = &[
     (
         "Cluster commands",
         &[
-            "up", "down", "status", "logs", "key", "chaos", "clock", "reset", "snapshot",
+            "up", "down", "status", "logs", "key", "chaos", "clock", "reset", "snapshot", "seed",
         ],
     ),
     ("Application testing commands", &["test", "hunt", "run"]),

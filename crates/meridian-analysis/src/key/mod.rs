@@ -5,6 +5,7 @@ mod actions;
 mod annotator;
 mod changes;
 mod differences;
+mod failover;
 mod status;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ pub use actions::{Action, ActionKind, actions};
 pub use annotator::{Annotated, Annotations, Annotator, FaultWords};
 pub use changes::{KeyChange, changes};
 pub use differences::{Difference, differences};
+pub use failover::{RegionAccess, failover_risks};
 pub use status::{KeyStatus, Level, key_status};
 
 /// One key in every region that has it.

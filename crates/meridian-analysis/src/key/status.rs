@@ -95,6 +95,28 @@ pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fa
     }
 }
 
+/// The sentences of the status about regions that cannot use the key, or that block its rotation.
+pub(super) fn obstacles(key: &KeyByRegion) -> Vec<String> {
+    let Some((home, primary)) = primary(key) else {
+        return Vec::new();
+    };
+    let mut findings = Findings {
+        key,
+        silent: &BTreeSet::new(),
+        faults: &[],
+        home,
+        primary,
+        sentences: Vec::new(),
+        undelivered: Vec::new(),
+    };
+    findings.unusable_regions();
+    findings.rotation();
+    let sentences = findings.sentences.into_iter();
+    sentences
+        .filter_map(|(level, it)| (level > Level::Ok).then_some(it))
+        .collect()
+}
+
 struct Findings<'a> {
     key: &'a KeyByRegion,
     silent: &'a BTreeSet<RegionName>,

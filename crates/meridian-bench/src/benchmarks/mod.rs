@@ -19,6 +19,7 @@ mod policy_wildcards;
 mod request_log;
 mod reset;
 mod seed;
+mod seed_import;
 mod simulate;
 mod start;
 mod steady_memory;
@@ -77,6 +78,8 @@ pub enum Benchmark {
     Reset,
     /// Start with a seed file of 10,000 keys against one of 1,000
     Seed,
+    /// `seed import` of 10,000 keys against 1,000, and a start with the result
+    SeedImport,
     /// Encrypt with 1,000 faults in another region against one
     ActiveFaults,
     /// Encrypt under a policy with long wildcard patterns against a tenth of the length
@@ -120,6 +123,7 @@ impl Benchmark {
             Benchmark::Simulate => "`meridian simulate`: all cores against one thread",
             Benchmark::Reset => "Reset of an ephemeral cluster, three regions of three nodes",
             Benchmark::Seed => "`meridian up` with a seed file against a tenth of the keys",
+            Benchmark::SeedImport => "`meridian seed import` against a tenth of the keys",
             Benchmark::ActiveFaults => "Encrypt with many faults in another region against one",
             Benchmark::PolicyWildcards => "Encrypt under a long wildcard pattern against a tenth",
             Benchmark::FromAudit => "A CloudTrail log against one with a tenth of the records",
@@ -154,6 +158,7 @@ impl Benchmark {
             Benchmark::Simulate => simulate::run(effort, report).await,
             Benchmark::Reset => reset::run(effort, report).await,
             Benchmark::Seed => seed::run(effort, report).await,
+            Benchmark::SeedImport => seed_import::run(effort, report).await,
             Benchmark::ActiveFaults => active_faults::run(effort, report).await,
             Benchmark::PolicyWildcards => policy_wildcards::run(effort, report).await,
             Benchmark::FromAudit => from_audit::run(effort, report).await,

@@ -31,7 +31,8 @@ pub fn dump(mut scenario: Scenario) -> String {
         assert!(key.id.is_none() && key.account.is_none() && key.policy.is_none());
         assert!(key.description.is_empty() && key.tags.is_empty() && key.grants.is_empty());
         assert!(key.shared_with.is_empty() && key.rotated_to.is_empty());
-        assert!(!key.rotates_automatically);
+        assert!(!key.rotates_automatically && key.rotation_period_days.is_none());
+        assert!(key.state.is_none() && key.overrides.is_empty());
         let replicas: Vec<_> = key.replicas.iter().map(ToString::to_string).collect();
         let fields: [(&str, &dyn std::fmt::Debug); 9] = [
             ("name", key.name.as_ref().expect("released keys have names")),

@@ -26,6 +26,16 @@ meridian down
 Stop one of several clusters
 meridian down --endpoint http://127.0.0.1:5599
 
+[meridian seed]
+Convert Terraform state into a seed file
+meridian seed import terraform.tfstate > keys.yaml
+
+[meridian seed import]
+Convert Terraform state into a seed file
+meridian seed import terraform.tfstate > keys.yaml
+Convert what the AWS CLI printed in two regions
+meridian seed import us-east-1.json eu-west-1.json > keys.yaml
+
 [meridian status]
 Show the leader, nodes, faults and clock of each region
 meridian status

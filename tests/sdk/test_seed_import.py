@@ -136,6 +136,7 @@ def test_what_a_cluster_cannot_hold_is_counted_and_the_rest_loads(tmp_path):
     dump = joined(
         describe_key(EU, Description=description),
         list_grants(ROLE, ROLE, "AROAEXAMPLEEXAMPLE123", "AWS Internal", "rds.amazonaws.com"),
+        {"Grants": [{"GrantId": "x", "GranteePrincipal": ROLE, "Operations": ["decrypt"]}]},
         {"Tags": [{"TagKey": "aws:cloudformation:stack-name", "TagValue": "a"}], "Truncated": True},
         {"Rotations": [{"KeyId": ID, "RotationDate": "2024-03-02T10:11:36.564000+00:00"}]},
         describe_key(US, next(ids), KeyManager="AWS"),
@@ -153,6 +154,8 @@ def test_what_a_cluster_cannot_hold_is_counted_and_the_rest_loads(tmp_path):
         "key (1): unknown or unsupported key spec",
         "grant (2): its grantee is deleted",
         "grant (1): identical",
+        "grant operation (1): unknown",
+        "grant (1): no known operation",
         "tag (1): ",
         "key policy (1): it names no key",
         "truncated list (1): ",
@@ -198,7 +201,7 @@ DESCRIPTIONS = {
 
 
 @pytest.mark.parametrize("name", DESCRIPTIONS)
-def test_another_description_of_keys_is_recognized_as_a_seed_file(tmp_path, name):
+def test_another_description_of_keys_as_seed_file_names_the_command(tmp_path, name):
     text, word = DESCRIPTIONS[name]
     assert run_import(tmp_path, text).returncode == (word == "the script")
     finished = meridian("test", "--seed-file", tmp_path / "0.json", "--", "true")

@@ -78,6 +78,17 @@ def test_an_edited_entry_adds_what_is_missing_or_names_the_difference(tmp_path):
             start(**edits | {name: edit})
 
 
+@pytest.mark.slow
+def test_the_judge_accepts_the_history_of_seeding(tmp_path):
+    write_seed(tmp_path)
+    with up(tmp_path, record=tmp_path / "history") as cluster:
+        for name in ("orders", "old"):
+            cluster.kms(US).encrypt(KeyId=IDS[name], Plaintext=b"a")
+        cluster.command("verdict")
+    judged = meridian("judge", tmp_path / "history")
+    assert judged.returncode == 0, judged.stdout + judged.stderr
+
+
 def run_scenario(seed, timeline, *flags):
     scenario = seed.with_name("scenario.json")
     scenario.write_text(json.dumps({"version": 4, "name": "s", "timeline": timeline}))

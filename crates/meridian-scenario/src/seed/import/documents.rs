@@ -27,7 +27,10 @@ impl Format {
             !has(&[other])
                 && list.is_some_and(|it| it.items().iter().all(|it| it.get(field).is_some()))
         };
-        if has(&["terraform_version", "format_version", "lineage"]) {
+        if has(&["keys", "accounts"]) {
+            // A seed file, perhaps with a wrong field.
+            None
+        } else if has(&["terraform_version", "format_version", "lineage"]) {
             Some(Format::Terraform)
         } else if has(&["AWSTemplateFormatVersion", "Resources"]) {
             Some(Format::CloudFormation)

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_crypto::KeySpec;
 use meridian_iam::PolicyDocument;
-use meridian_kms::{KeyRef, KeyState, RegionName, SYMMETRIC_DEFAULT, is_grant_principal};
+use meridian_kms::{
+    KeyRef, KeyState, Operation, RegionName, SYMMETRIC_DEFAULT, is_grant_principal,
+};
 
 use super::inventory::{Keys, RegionalKey};
 use super::materials::{MaterialPlan, plan_materials};
@@ -143,6 +145,14 @@ fn remove_invalid(region: &RegionName, key: &mut RegionalKey, notes: &mut Notes)
         .retain(|it| keep(check_alias(it).is_ok(), "alias", "invalid name"));
     let mut seen = BTreeSet::new();
     key.grants.retain(|_, grant| {
+        grant.operations.retain(|it| {
+            let is_known = matches!(it.as_str(), "ReEncryptFrom" | "ReEncryptTo")
+                || Operation::from_name(it).is_some();
+            keep(is_known, "grant operation", "unknown name")
+        });
+        if !keep(!grant.operations.is_empty(), "grant", "no known operation") {
+            return false;
+        }
         let has_grantee =
             grant.grantee_service.is_some() || is_grant_principal(&grant.grantee, region);
         if !keep(

@@ -11,6 +11,7 @@ INPUT = "input/src/limits.rs"
 CONSTANTS = [
     ("scenario file", INPUT, "SCENARIO_FILE"),
     ("seed file", INPUT, "SEED_FILE"),
+    ("input of `seed import`", INPUT, "SEED_IMPORT_FILE"),
     ("node configuration file", INPUT, "CONFIGURATION_FILE"),
     ("history file", INPUT, "HISTORY_FILE"),
     ("snapshot file", INPUT, "SNAPSHOT_FILE"),

@@ -31,6 +31,7 @@ from pathlib import Path
 import pytest
 
 from cluster import Cluster, binary
+from node_processes import ReservedPorts
 from programs import node_modules, program
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -131,10 +132,12 @@ class Terminal(Cluster):
     def __init__(self, directory: Path) -> None:
         super().__init__(directory, (), nodes_per_region=0)
         self.directory = directory
-        for folder in ("deploy", "proto"):
+        for folder in ("deploy", "examples", "proto"):
             (directory / folder).symlink_to(ROOT / folder)
         (directory / "meridian").symlink_to(binary())
-        (directory / "variables").touch()
+        self.ports = ReservedPorts()
+        self.service_port = self.ports.reserve()
+        (directory / "variables").write_text(f"PORT={self.service_port}\n")
         self.replacements: dict[str, str] = {}
         self.has_detached = False
 
@@ -185,6 +188,7 @@ class Terminal(Cluster):
 
     def here(self, text: str) -> str:
         """The text with the cluster's own address for the usual one."""
+        text = text.replace("127.0.0.1:8000", f"127.0.0.1:{self.service_port}")
         return text.replace("127.0.0.1:4599", self.address)
 
     def _run(self, commands: str) -> str:
@@ -213,12 +217,14 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
     finally:
         terminal.stop()
+        terminal.ports.close()
         if terminal.has_detached:
             terminal.type("unset MERIDIAN_ENDPOINT; meridian down --all")
 
 
 def lines(text: str) -> list[str]:
-    """Its lines, without the IDs of key materials, which are new in every run."""
+    """Its lines, without the IDs of key materials and a service's figures, which differ in every run."""
+    text = re.sub(r"^  (\d+) of \1 (?=probes|ciphertexts)|(?<=in at most )[\d.]+", "N", text, flags=re.M)
     return re.sub(r"\b[0-9a-f]{12}\b", "ID", text).splitlines()
 
 
@@ -254,7 +260,7 @@ def run_examples(page: str, terminal: Terminal) -> None:
     for language, text in shown:
         if language == "yaml":
             name = text.partition("\n")[0].removeprefix("# ")
-            (terminal.directory / name).write_text(text)
+            (terminal.directory / name).write_text(terminal.here(text))
     printed = ""
     for language, text in shown:
         match language:

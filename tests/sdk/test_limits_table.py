@@ -26,6 +26,8 @@ CONSTANTS = [
     ("values that YAML aliases repeat", INPUT, "YAML_ALIAS_VALUES"),
     ("steps in a timeline", INPUT, "STEPS"),
     ("keys in a scenario or seed", INPUT, "KEYS"),
+    ("concurrent probes of a service", "scenario/src/check/service.rs", "CONCURRENT_PROBES_MAX"),
+    ("recorded requests of a service", "harness/src/service/request_recorder.rs", "REQUESTS_MAX"),
     ("`times` of a step", INPUT, "TIMES"),
     ("`clients` of a workload", INPUT, "CLIENTS"),
     ("`operations` of a workload", INPUT, "OPERATIONS"),

@@ -7,6 +7,7 @@ mod at_risk;
 mod builder;
 mod calls;
 mod cause;
+mod failover;
 mod faults;
 mod habits;
 mod impact;
@@ -68,6 +69,8 @@ pub struct OperationSummary {
     pub requests: usize,
     /// How many were answered in the end.
     pub answered: usize,
+    /// How many of the others were sent again to another region.
+    pub failed_over: usize,
     /// The longest time in which requests came and none was answered.
     pub longest_outage_ms: i64,
     /// The longest time from the end of a fault, or from the first failure without one, to the next

@@ -61,6 +61,7 @@ pub fn summary(run: &Run<'_>) -> Value {
         "cases": run.cases,
         "warnings": run.warnings,
         "application": run.application,
+        "service": run.service,
         "output": run.failure_output(),
         "key_names": key_names.collect::<BTreeMap<_, _>>(),
         "clients": run.application.is_none().then(|| Clients::of(run.history)),

@@ -8,6 +8,7 @@ mod json;
 mod junit;
 pub mod key;
 mod run;
+pub mod service;
 mod unknown;
 
 pub use application::{

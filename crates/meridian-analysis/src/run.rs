@@ -4,6 +4,7 @@ use meridian_judge::{History, Verdict};
 use serde::Serialize;
 
 use crate::Application;
+use crate::service::ServiceResult;
 
 /// What a report is about.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +27,7 @@ pub struct Run<'a> {
     pub warnings: &'a [&'a str],
     /// What it was like for the application, where there was one.
     pub application: Option<&'a Application>,
+    pub service: Option<&'a ServiceResult>,
     /// The end of the application's own standard output and standard error. Only the report of a
     /// failed run has it.
     pub output: Option<&'a str>,

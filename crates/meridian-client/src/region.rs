@@ -112,12 +112,12 @@ impl Region {
         if let Some(account) = &self.cluster.account {
             metadata.insert("x-meridian-account", account.clone());
         }
-        let (header, value) = match self.cluster.client_name {
-            Some(name) => ("x-meridian-client", name),
+        let client = self.cluster.client_name.unwrap_or("scenario");
+        metadata.insert("x-meridian-client", MetadataValue::from_static(client));
+        if self.cluster.client_name.is_none() {
             // Scenario steps share a connection, so a `reset` fault must fail only its own request.
-            None => ("x-meridian-reset", "status"),
-        };
-        metadata.insert(header, MetadataValue::from_static(value));
+            metadata.insert("x-meridian-reset", MetadataValue::from_static("status"));
+        }
         let invocation = match self.cluster.local_chaos.is_some() {
             true => Some(MetadataValue::from_static(BYSTANDER)),
             false => self.invocation_id.clone(),

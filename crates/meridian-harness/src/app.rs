@@ -44,6 +44,8 @@ pub struct AppOptions {
     /// A run without any call may pass.
     pub allow_no_calls: bool,
     pub output: Output,
+    /// A service's output is otherwise only captured.
+    pub shows_service_output: bool,
     /// Keeps the end of the output in the result. The command then writes to pipes, not to a
     /// terminal.
     pub capture_output: bool,

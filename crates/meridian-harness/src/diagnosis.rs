@@ -34,7 +34,8 @@ pub(crate) fn diagnose(
     if result.lacks_calls() {
         result.no_calls_causes = diagnosis.no_calls_causes();
     }
-    result.setup_warnings = diagnosis.warnings(result.lacks_calls());
+    let warnings = diagnosis.warnings(result.lacks_calls());
+    result.setup_warnings.extend(warnings);
 }
 
 struct Diagnosis<'a> {
@@ -69,7 +70,7 @@ impl Diagnosis<'_> {
         }
         let port = match &self.plan.target {
             Target::New(settings) => settings.listen.map(|it| it.port()),
-            Target::Running(_) => None,
+            Target::Running(_) | Target::Shared { .. } => None,
         };
         causes.extend(project_files::hints(
             Path::new("."),

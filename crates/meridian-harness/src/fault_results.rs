@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use meridian_analysis::FaultImpact;
 use meridian_chaos::{At, short_key_name};
 use meridian_proto::v1::Fault;
+use meridian_scenario::service::outage_of;
 use meridian_scenario::{
     Action, Bindings, CallEnd, Ending, Step, StepRecord, TestEffect, TestFault, Trigger,
 };
@@ -12,7 +13,7 @@ use serde::Serialize;
 
 use crate::histories::Analysis;
 use crate::missed_faults::Missed;
-use crate::plan::Plan;
+use crate::plan::{Plan, Target};
 use crate::planned_faults::PlannedFaults;
 use crate::timeline::CallTriggers;
 use crate::trace::Trace;
@@ -134,6 +135,8 @@ impl FaultEvidence<'_> {
             _ => return None,
         };
         let fault = text.cloned().unwrap_or_else(|| step.action.words());
+        let is_service_outage = self.plan.scenario.service.is_some()
+            && matches!(&step.action, Action::Fault { fault, .. } if outage_of(fault).is_some());
         let problem = match (began, counts.affected_requests, missing_key) {
             (false, ..) => Some(match &step.trigger {
                 Trigger::Before(call) => {
@@ -141,6 +144,8 @@ impl FaultEvidence<'_> {
                 }
                 _ => "never started: the run ended first".to_owned(),
             }),
+            // Without a history nothing is counted, and a service has its own result for outages.
+            (true, ..) if !matches!(self.plan.target, Target::New(_)) || is_service_outage => None,
             (true, 0, Some(key)) => Some(format!("affected no call: the key {key} never appeared")),
             (true, 0, None) => Some("affected no call".to_owned()),
             (true, ..) => None,

@@ -1,15 +1,29 @@
 //! Whether an application has kept within its limits.
 
+use meridian_analysis::service::ServiceResult;
 use meridian_analysis::{Application, AtRisk, Case, OperationSummary};
-use meridian_scenario::{Limit, LimitKind};
+use meridian_scenario::{Limit, LimitKind, Span};
 
-/// A case for each limit.
-pub fn cases(limits: &[Limit], application: &Application) -> Vec<Case> {
+/// A case for each limit. Unless one allows probes to fail, all must succeed.
+pub fn cases(
+    limits: &[Limit],
+    application: &Application,
+    service: Option<&ServiceResult>,
+) -> Vec<Case> {
     let case = |limit: &Limit| Case {
         name: limit.to_string(),
-        failure: failure(limit, application),
+        failure: match service.filter(|_| limit.what.needs_service()) {
+            Some(service) => service_failure(&limit.what, service),
+            None => failure(limit, application),
+        },
     };
-    limits.iter().map(case).collect()
+    let allows_failures = |it: &Limit| matches!(it.what, LimitKind::ProbesSucceeded(_));
+    let all_probes = Limit {
+        operation: None,
+        what: LimitKind::ProbesSucceeded(100.0),
+    };
+    let implied = (service.is_some() && !limits.iter().any(allows_failures)).then_some(&all_probes);
+    implied.into_iter().chain(limits).map(case).collect()
 }
 
 /// Ciphertexts that the replicas of their key cannot decrypt, and that in words.
@@ -31,7 +45,10 @@ fn failure(limit: &Limit, application: &Application) -> Option<String> {
             return (left > most).then(|| format!("{left} keys are left"));
         }
         LimitKind::ReplicasCanDecrypt => return missing_material(application).map(|it| it.1),
-        LimitKind::Succeeded(_) | LimitKind::Answered(_) | LimitKind::RecoversWithin(_) => {}
+        _ if limit.what.needs_service() => {
+            return Some("not measured: the service has no result".into());
+        }
+        _ => {}
     }
     let wanted = limit.operation.map(|it| it.name());
     let is_measured = |it: &&OperationSummary| wanted.is_none_or(|name| name == it.operation);
@@ -41,6 +58,9 @@ fn failure(limit: &Limit, application: &Application) -> Option<String> {
         return Some(format!(
             "not measured: the application made no {calls} call"
         ));
+    }
+    if let LimitKind::SucceededAcrossRegions(share) = limit.what {
+        return across_regions(share, &measured.collect::<Vec<_>>());
     }
     measured.find_map(|it| broken(&limit.what, it))
 }
@@ -56,10 +76,63 @@ fn broken(limit: &LimitKind, it: &OperationSummary) -> Option<String> {
             })
         }
         LimitKind::RecoversWithin(span) => (it.recovery_ms > span.ms()).then(|| {
-            let took = meridian_scenario::Span::of_ms(it.recovery_ms);
+            let took = Span::of_ms(it.recovery_ms);
             format!("{operation} in {region} took {took} to recover")
         }),
-        LimitKind::KeysLeft(_) | LimitKind::ReplicasCanDecrypt => None,
+        _ => None,
+    }
+}
+
+fn across_regions(share: f64, operations: &[&OperationSummary]) -> Option<String> {
+    let answered: usize = operations.iter().map(|it| it.answered).sum();
+    let requests: usize = operations
+        .iter()
+        .map(|it| it.requests - it.failed_over)
+        .sum();
+    (answered as f64 * 100.0 < share * requests as f64)
+        .then(|| format!("{answered} of {requests} requests succeeded in any region"))
+}
+
+fn service_failure(limit: &LimitKind, service: &ServiceResult) -> Option<String> {
+    let not_measured = |why: &str| Some(format!("not measured: {why}"));
+    let exceeds = |ms: Option<i64>, most: &Span| ms.is_none_or(|it| it > most.ms());
+    let mut failovers = service.affecting().filter(|it| it.failover_ms.is_some());
+    match limit {
+        _ if service.probes == 0 => not_measured("the service got no probes"),
+        LimitKind::ProbesSucceeded(share) => service
+            .probes_text()
+            .filter(|_| service.succeeded as f64 * 100.0 < share * service.probes as f64),
+        LimitKind::FailsOverWithin(_) if service.affecting().next().is_none() => {
+            not_measured("no outage hit a region that the service was using")
+        }
+        LimitKind::FailsOverWithin(most) => {
+            let outage = service
+                .affecting()
+                .find(|it| exceeds(it.failover_ms, most))?;
+            Some(format!(
+                "failover from {}: {}",
+                outage.title(),
+                outage.failover
+            ))
+        }
+        LimitKind::FailsBackWithin(_) if failovers.clone().next().is_none() => {
+            not_measured("the service never failed over")
+        }
+        LimitKind::FailsBackWithin(most) => {
+            let outage = failovers.find(|it| exceeds(it.failback_ms, most))?;
+            Some(format!(
+                "failback to {}: {}",
+                outage.title(),
+                outage.failback
+            ))
+        }
+        LimitKind::CiphertextsDecrypt if service.ciphertexts.encrypted == 0 => {
+            not_measured("the service encrypted nothing during an outage")
+        }
+        LimitKind::CiphertextsDecrypt => service
+            .ciphertexts_text()
+            .filter(|_| !service.ciphertexts.problems.is_empty()),
+        _ => None,
     }
 }
 
@@ -74,6 +147,7 @@ mod tests {
             operation: "Decrypt",
             requests: 10,
             answered,
+            failed_over: 0,
             longest_outage_ms: 900,
             recovery_ms: 700,
         };
@@ -82,7 +156,7 @@ mod tests {
             ..Application::default()
         };
         let failures = |limit: &str| {
-            cases(&[limit.parse().unwrap()], &application)[0]
+            cases(&[limit.parse().unwrap()], &application, None)[0]
                 .failure
                 .clone()
         };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -9,6 +10,7 @@ use meridian_chaos::{Fault, Nodes};
 use meridian_kms::RegionName;
 use meridian_node::{ClusterSettings, is_aws_region};
 use meridian_scenario::scenario::{ExpectedVerdict, Lags, Topology, VERSION};
+use meridian_scenario::seed::Seed;
 use meridian_scenario::{Action, Scenario, Span, Step, Trigger};
 
 use crate::app::AppOptions;
@@ -41,13 +43,25 @@ pub enum Target {
     New(Box<ClusterSettings>),
     /// A cluster that is already running. Only the steps are checked.
     Running(Box<Connection>),
+    /// The same, but the cluster keeps the faults that it had, and gets its profile back.
+    Shared {
+        cluster: Box<Connection>,
+        /// The seed file with which it was started, for the names and owners of its keys.
+        seed: Option<Arc<Seed>>,
+        /// Whether its profile stays active instead of the scenario's.
+        keeps_profile: bool,
+    },
 }
 
 impl Plan {
     /// Runs a scenario as it is.
     pub fn new(scenario: Scenario, target: Target) -> Plan {
+        let command = scenario
+            .service
+            .as_ref()
+            .map_or(&scenario.run, |it| &it.command);
         Plan {
-            command: scenario.run.iter().map(OsString::from).collect(),
+            command: command.iter().map(OsString::from).collect(),
             scenario,
             target,
             app: AppOptions::default(),
@@ -74,6 +88,7 @@ impl Plan {
             pace: Span::default(),
             workload: None,
             run: Vec::new(),
+            service: None,
             tests: Vec::new(),
             test_faults: Vec::new(),
             limits: Vec::new(),
@@ -94,7 +109,10 @@ impl Plan {
 
     pub fn set_command(&mut self, command: &[OsString]) {
         let words = command.iter().map(|it| it.to_string_lossy().into_owned());
-        self.scenario.run = words.collect();
+        match &mut self.scenario.service {
+            Some(service) => service.command = words.collect(),
+            None => self.scenario.run = words.collect(),
+        }
         self.command = command.to_vec();
     }
 
@@ -137,6 +155,10 @@ impl Plan {
     fn check_step(&mut self, step: &Step) -> anyhow::Result<()> {
         let mut regions = step.action.regions();
         if let Trigger::Before(call) = &step.trigger {
+            anyhow::ensure!(
+                self.scenario.service.is_none(),
+                "with a service, a fault starts at a time, not at a request"
+            );
             regions.extend(call.region.iter().map(ToString::to_string));
         }
         for region in regions {

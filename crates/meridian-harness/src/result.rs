@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Context;
+use meridian_analysis::service::ServiceResult;
 use meridian_analysis::{Application, Case};
 use meridian_judge::{History, Verdict};
 use meridian_scenario::ScenarioResult;
@@ -11,6 +12,7 @@ use serde::Serialize;
 use crate::app::Exit;
 use crate::fault_results::FaultResult;
 use crate::histories::Histories;
+use crate::service::ServiceRun;
 use crate::trace::Trace;
 use crate::traffic::Traffic;
 
@@ -36,6 +38,7 @@ pub struct RunResult {
     /// The last lines that the application printed, with `AppOptions::capture_output`.
     pub output: Option<String>,
     pub application: Application,
+    pub service: Option<ServiceRun>,
     /// A case for each limit.
     pub limits: Vec<Case>,
     /// A case for each step of the scenario that expects something, and for each kind of fault that
@@ -102,7 +105,12 @@ impl RunResult {
     }
 
     pub fn command_failure(&self) -> Option<String> {
-        self.exit?.failure()
+        self.service_result()
+            .map_or(self.exit?.failure(), |it| it.failure.clone())
+    }
+
+    pub fn service_result(&self) -> Option<&ServiceResult> {
+        self.service.as_ref().map(|it| &it.result)
     }
 
     /// What was seen instead, if the application made no call and had to.
@@ -162,7 +170,11 @@ impl RunResult {
     }
 
     pub(crate) fn lacks_calls(&self) -> bool {
-        self.exit.is_some() && self.application.requests == 0 && !self.allow_no_calls
+        let has_none = match &self.service {
+            Some(service) => service.observations.requests.is_empty(),
+            None => self.application.requests == 0 && self.histories.is_some(),
+        };
+        self.exit.is_some() && has_none && !self.allow_no_calls
     }
 }
 

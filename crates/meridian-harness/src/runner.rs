@@ -1,5 +1,6 @@
 //! The one function that runs a plan on a live cluster.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -7,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::future::BoxFuture;
+use meridian_chaos::Profile;
 use meridian_node::ClusterSettings;
 use meridian_scenario::action::Heal;
 use meridian_scenario::outcome::{Driver, Fired};
@@ -25,17 +27,19 @@ use crate::event::Event;
 use crate::fault_results::FaultEvidence;
 use crate::histories::{Analysis, Histories};
 use crate::lease_server::LeaseServer;
-use crate::limits;
 use crate::missed_faults::MissedFaults;
 use crate::plan::{Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::role::RunRole;
+use crate::service::request_recorder::RequestRecorder;
+use crate::service::{self, ServiceRun};
 use crate::shared_faults::SharedFaults;
 use crate::test_runner::{Plugins, RunnerFiles, install_python_plugins};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
 use crate::trace::Trace;
 use crate::tracer::Tracer;
 use crate::traffic::{Traffic, TrafficRecorder};
+use crate::{foreign_faults, limits};
 
 /// How long the regions may take to agree at the end of a scenario.
 const SCENARIO_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -52,12 +56,32 @@ const COMMAND_CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(2);
 /// [`Interrupted`] if the run is interrupted before or after its timeline.
 pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Result<RunResult>> {
     Box::pin(async move {
+        let (mut plan, mut earlier_profile) = (Cow::Borrowed(plan), None);
+        if let Target::Shared {
+            cluster,
+            keeps_profile,
+            ..
+        } = &plan.target
+        {
+            let profile = foreign_faults::check(&cluster.client, &plan.scenario).await?;
+            earlier_profile = Some(profile);
+            if *keeps_profile {
+                plan.to_mut().scenario.profile = profile.into();
+            }
+        }
+        let plan = &*plan;
         let (triggers, held) = CallTriggers::new(&plan.scenario);
         let runner = Runner {
             plan,
             control,
             missed_faults: Arc::new(MissedFaults::new(&plan.scenario)),
             triggers,
+            earlier_profile,
+            service_requests: plan
+                .scenario
+                .service
+                .as_ref()
+                .map(|_| RequestRecorder::new()),
             faults: Arc::default(),
             launchers: Arc::new(Launchers::of(&plan.command)),
         };
@@ -66,7 +90,9 @@ pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Re
         }
         match &plan.target {
             Target::New(settings) => runner.on_new_cluster(settings, held).await,
-            Target::Running(cluster) => runner.on_running_cluster(cluster, held).await,
+            Target::Running(cluster) | Target::Shared { cluster, .. } => {
+                runner.on_running_cluster(cluster, held).await
+            }
         }
     })
 }
@@ -80,6 +106,9 @@ struct Runner<'a> {
     triggers: Arc<CallTriggers>,
     faults: Arc<Mutex<SharedFaults>>,
     launchers: Arc<Launchers>,
+    /// The profile of a shared cluster before the run.
+    earlier_profile: Option<Profile>,
+    service_requests: Option<Arc<RequestRecorder>>,
 }
 
 impl Runner<'_> {
@@ -92,17 +121,45 @@ impl Runner<'_> {
             !self.plan.scenario.names_tests(),
             "`tests` and `test_faults` need a cluster that the run starts itself"
         );
+        if let Some(limit) = self
+            .plan
+            .scenario
+            .limits
+            .iter()
+            .find(|it| !it.what.needs_service())
+        {
+            anyhow::bail!(
+                "the limit `{limit}` needs a cluster that the run starts itself; limits on a service's probes and failover work on any"
+            );
+        }
         let mut faults = self.faults.lock().await;
         faults.add_cluster(cluster.clone()).await?;
         drop(faults);
-        let env = AppEnv::with_test_credentials(cluster.client.endpoint());
-        let timeline = self
+        let directory = tempfile::tempdir().context("creating a temporary directory")?;
+        let mut env = match self.plan.app.real_aws {
+            true => AppEnv::with_real_aws(cluster.client.endpoint()),
+            false => AppEnv::isolated(cluster.client.endpoint(), directory.path(), None)?,
+        };
+        env.set_default_region(&self.plan.scenario.topology.regions);
+        if let Target::Shared {
+            seed: Some(seed), ..
+        } = &self.plan.target
+        {
+            env.add_seeded_keys(seed);
+        }
+        let _request_log = match self.service_requests.clone() {
+            Some(recorder) => Some(recorder.follow(&cluster.client).await?),
+            None => None,
+        };
+        let mut timeline = self
             .run_timeline(env, None, held, std::future::pending())
             .await?;
         let outcome = self.outcome(&timeline);
+        let service = self.observe_service(&mut timeline).await;
         Ok(self.result(
             outcome,
             &timeline,
+            service,
             Analysis::default(),
             None,
             Trace::default(),
@@ -119,8 +176,11 @@ impl Runner<'_> {
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
         let tracer = self.tracer(directory.path()).await?;
-        let traffic = Arc::new(TrafficRecorder::new(self.plan.app.records_keys));
-        let has_command = !self.plan.command.is_empty();
+        let traffic = Arc::new(TrafficRecorder::new(
+            self.plan.app.records_keys,
+            self.service_requests.clone(),
+        ));
+        let has_command = !self.plan.command.is_empty() || self.service_requests.is_some();
         let start = Clusters::start(Launcher {
             settings: ClusterSettings {
                 request_listener: has_command.then(|| traffic.clone() as _),
@@ -263,19 +323,46 @@ impl Runner<'_> {
         };
         let timeline = Timeline::new(self.plan, self.control, context, clusters);
         let timeline = timeline.run(held, stalled).await;
-        self.faults.lock().await.heal(&Heal::All).await?;
+        let mut faults = self.faults.lock().await;
+        match self.earlier_profile {
+            Some(profile) => {
+                foreign_faults::restore(&faults.cluster(0).client, &self.plan.scenario, profile)
+                    .await?
+            }
+            None => faults.heal(&Heal::All).await?,
+        }
         timeline
+    }
+
+    /// Nothing without a service, or if the run was interrupted.
+    async fn observe_service(&self, timeline: &mut TimelineResult) -> Option<ServiceRun> {
+        let scenario = &self.plan.scenario;
+        let service = scenario
+            .service
+            .as_ref()
+            .filter(|_| !self.control.interrupt.is_requested())?;
+        let cluster = self.faults.lock().await.cluster(0);
+        Some(
+            service::observe(
+                (scenario, service),
+                timeline,
+                self.service_requests.as_ref()?,
+                &cluster,
+            )
+            .await,
+        )
     }
 
     /// Judges and stops each cluster, and analyzes their histories.
     async fn judge(
         &self,
         clusters: &Clusters,
-        timeline: TimelineResult,
+        mut timeline: TimelineResult,
         directory: tempfile::TempDir,
         trace: Trace,
     ) -> anyhow::Result<RunResult> {
         self.set_activity("checking the guarantees");
+        let service = self.observe_service(&mut timeline).await;
         let timeout = match (self.control.interrupt.count(), self.plan.ends_with_command) {
             (1.., _) => Duration::ZERO,
             (0, true) => COMMAND_CONVERGENCE_TIMEOUT,
@@ -305,7 +392,14 @@ impl Runner<'_> {
         };
         let analyze = tokio::task::spawn_blocking(move || (histories.analyze(), histories));
         let (analysis, histories) = analyze.await?;
-        Ok(self.result(outcome, &timeline, analysis?, Some(histories), trace))
+        Ok(self.result(
+            outcome,
+            &timeline,
+            service,
+            analysis?,
+            Some(histories),
+            trace,
+        ))
     }
 
     /// The outcome without a verdict.
@@ -336,13 +430,17 @@ impl Runner<'_> {
         &self,
         outcome: ScenarioResult,
         timeline: &TimelineResult,
+        service: Option<ServiceRun>,
         mut analysis: Analysis,
         histories: Option<Histories>,
         trace: Trace,
     ) -> RunResult {
         let (scenario, bindings) = (&self.plan.scenario, self.control.state.bindings());
         let outcome = outcome.judged(scenario);
-        if timeline.exit.is_some_and(|it| it.failure().is_none()) {
+        let service_result = service.as_ref().map(|it| &it.result);
+        if timeline.exit.is_some_and(|it| it.failure().is_none())
+            && service_result.is_none_or(|it| it.succeeded == it.probes)
+        {
             analysis.application.mark_errors_handled();
         }
         let missed = self.missed_faults.finish();
@@ -366,7 +464,7 @@ impl Runner<'_> {
         RunResult {
             faults: evidence.results(),
             limits: [
-                limits::cases(&scenario.limits, &analysis.application),
+                limits::cases(&scenario.limits, &analysis.application, service_result),
                 crate::trace::balance::cases(&scenario.test_faults, &trace),
             ]
             .concat(),
@@ -379,7 +477,8 @@ impl Runner<'_> {
             key_names: analysis.key_names,
             traffic: Traffic::default(),
             no_calls_causes: Vec::new(),
-            setup_warnings: Vec::new(),
+            setup_warnings: service.iter().flat_map(|it| it.warnings.clone()).collect(),
+            service,
             interrupted: self.control.interrupt.is_requested(),
             allow_no_calls: self.plan.app.allow_no_calls,
             outcome,

@@ -4,6 +4,7 @@
 pub(crate) mod call_triggers;
 mod calls;
 mod probe;
+mod service;
 pub(crate) mod state;
 mod tasks;
 mod watching;
@@ -13,7 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
-use meridian_scenario::{CallEnd, Due, Ending, Performance, StepRecord, Task};
+use meridian_analysis::service::ProbeSample;
+use meridian_scenario::service::Service;
+use meridian_scenario::{CallEnd, Due, Ending, LimitKind, Performance, StepRecord, Task};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
@@ -21,13 +24,17 @@ pub(crate) use call_triggers::{CallTriggers, HeldCall};
 pub use state::RunState;
 pub(crate) use tasks::TaskContext;
 
-use crate::app::{Exit, OutputTail, run_process};
+use crate::app::{Exit, Output, OutputTail, run_process};
 use crate::clusters::Clusters;
 use crate::control::Control;
 use crate::event::Event;
-use crate::plan::Plan;
+use crate::plan::{Plan, Target};
 use call_triggers::TriggeringCall;
+use service::ProbeSender;
 use watching::KeyWatcher;
+
+/// How long a service gets probes after the last fault, unless it may take longer to fail back.
+const FAILBACK_TIME_MS: i64 = 2_000;
 
 /// What happened on the timeline.
 pub(crate) struct TimelineResult {
@@ -40,6 +47,11 @@ pub(crate) struct TimelineResult {
     pub output: Option<String>,
     pub began_ms: i64,
     pub ended_ms: i64,
+    /// The moment of `began_ms`.
+    pub zero: Instant,
+    pub probes: Vec<ProbeSample>,
+    /// The last error of a probe, if the service did not get ready in time.
+    pub ready_error: Option<String>,
 }
 
 pub(crate) struct Timeline<'a> {
@@ -59,10 +71,13 @@ pub(crate) struct Timeline<'a> {
     pending_app: Option<u64>,
     /// The profile and the faults that begin with the timeline.
     before_app: BTreeSet<u64>,
-    app: JoinSet<(u64, anyhow::Result<Exit>)>,
+    /// A service has no task in the schedule.
+    app: JoinSet<(Option<u64>, anyhow::Result<Exit>)>,
     stop_app: Option<oneshot::Sender<Exit>>,
     exit: Option<Exit>,
     output: Option<OutputTail>,
+    probes: Option<ProbeSender>,
+    ready_error: Option<String>,
 }
 
 impl<'a> Timeline<'a> {
@@ -88,7 +103,10 @@ impl<'a> Timeline<'a> {
             app: JoinSet::new(),
             stop_app: None,
             exit: None,
-            output: plan.app.capture_output.then(OutputTail::default),
+            output: (plan.app.capture_output || plan.scenario.service.is_some())
+                .then(OutputTail::default),
+            probes: None,
+            ready_error: None,
         }
     }
 
@@ -103,7 +121,7 @@ impl<'a> Timeline<'a> {
         stalled: impl Future<Output = ()>,
     ) -> anyhow::Result<TimelineResult> {
         let interrupt = &self.control.interrupt;
-        let (done, reason) = tokio::select! {
+        let (done, mut reason) = tokio::select! {
             biased;
             () = interrupt.exceeds(0) => (Ok(()), Exit::Interrupted),
             () = stalled => (Ok(()), Exit::TimedOut),
@@ -113,6 +131,14 @@ impl<'a> Timeline<'a> {
         self.held_calls.clear();
         self.tasks.shutdown().await;
         self.keys.stop().await;
+        let mut probes = Vec::new();
+        if let Some(sender) = self.probes.take() {
+            tokio::select! {
+                biased;
+                () = interrupt.exceeds(0) => reason = Exit::Interrupted,
+                samples = sender.finish() => (probes, reason) = (samples, Exit::Stopped),
+            }
+        }
         if let Some(stop) = self.stop_app.take() {
             // The application may have ended already.
             let _ = stop.send(reason);
@@ -129,8 +155,20 @@ impl<'a> Timeline<'a> {
         }
         done?;
         let (began_ms, ended_ms) = (self.schedule.zero_ms(), self.now_ms());
-        let (steps, setup_error) = self.schedule.into_records();
+        let zero = self.instant(began_ms.unwrap_or(ended_ms));
+        let (mut steps, setup_error) = self.schedule.into_records();
+        if self.plan.scenario.service.is_some() && setup_error.is_none() {
+            self.exit = Some(match self.exit {
+                Some(Exit::Status(status)) if status.success() => Exit::Premature,
+                exit => exit.unwrap_or(reason),
+            });
+            // These are no failures of their own.
+            steps.retain(|it| self.exit == Some(Exit::Stopped) || it.ended_ms.is_some());
+        }
         Ok(TimelineResult {
+            zero,
+            probes,
+            ready_error: self.ready_error,
             steps,
             setup_error,
             exit: self.exit.or(self.pending_app.map(|_| reason)),
@@ -145,6 +183,8 @@ impl<'a> Timeline<'a> {
         held: &mut mpsc::UnboundedReceiver<HeldCall>,
     ) -> anyhow::Result<()> {
         self.bind_seeded_keys().await?;
+        self.keys.open_streams(&self.context).await;
+        let service = self.plan.scenario.service.as_ref();
         let mut changes = self.context.state.changes();
         loop {
             changes.mark_unchanged();
@@ -156,19 +196,38 @@ impl<'a> Timeline<'a> {
                 let is_in_setup = self.schedule.zero_ms().is_none();
                 clusters.set_quotas_paused(is_in_setup).await;
             }
+            if let Some(service) = service.filter(|_| was_in_setup) {
+                if let Some(zero_ms) = self.schedule.zero_ms() {
+                    self.probes = Some(ProbeSender::start(
+                        service,
+                        self.context.app_env(),
+                        self.instant(zero_ms),
+                    ));
+                } else if self.schedule.awaits_service() {
+                    match self.start_service(service).await? {
+                        true => continue,
+                        false => return Ok(()),
+                    }
+                }
+            }
             let began = !due.is_empty();
             self.begin(due).await?;
             self.publish_progress();
             let schedule = &self.schedule;
             self.held_calls.retain(|it| !schedule.is_done(it.step));
-            if self.schedule.is_over() || self.plan.ends_with_command && self.exit.is_some() {
+            let end_ms = self
+                .schedule
+                .is_over()
+                .then(|| self.traffic_end_ms().unwrap_or(now_ms));
+            let ends_with_app = self.plan.ends_with_command || service.is_some();
+            if end_ms.is_some_and(|it| it <= now_ms) || ends_with_app && self.exit.is_some() {
                 return Ok(());
             }
             if began {
                 continue;
             }
-            let next_ms = self.schedule.next_time().unwrap_or_default();
-            let next = self.clock + Duration::from_millis(next_ms.max(0).unsigned_abs());
+            let next_ms = self.schedule.next_time().or(end_ms).unwrap_or_default();
+            let next = self.instant(next_ms);
             let next = next.min(Instant::now() + KeyWatcher::interval(&self.schedule));
             tokio::select! {
                 Some(ended) = self.tasks.join_next() => {
@@ -180,7 +239,9 @@ impl<'a> Timeline<'a> {
                     let (id, exit) = ended?;
                     let exit = *self.exit.insert(exit?);
                     let ending = Ending::Probed(exit.failure().map_or(Ok(()), Err));
-                    self.schedule.ended(id, self.now_ms(), ending);
+                    if let Some(id) = id {
+                        self.schedule.ended(id, self.now_ms(), ending);
+                    }
                 }
                 Some(call) = held.recv() => {
                     let name = self.plan.scenario.timeline[call.step].name.clone();
@@ -216,7 +277,7 @@ impl<'a> Timeline<'a> {
             && !self.schedule.is_over()
             && let Some(id) = self.pending_app.take()
         {
-            self.start_app(id);
+            self.start_app(Some(id));
         }
         Ok(())
     }
@@ -229,11 +290,52 @@ impl<'a> Timeline<'a> {
         self.control.state.set_progress(progress, next);
     }
 
-    fn start_app(&mut self, id: u64) {
+    /// Returns whether it got ready.
+    async fn start_service(&mut self, service: &Service) -> anyhow::Result<bool> {
+        self.control
+            .state
+            .set_activity("starting the service", self.plan.scenario.timeline.len());
+        let env = self.context.app_env();
+        service::check_probes(service, &env).await?;
+        if !service.command.is_empty() {
+            self.start_app(None);
+        }
+        tokio::select! {
+            Some(ended) = self.app.join_next() => self.exit = Some(ended?.1?),
+            ready = service::wait_until_ready(service, &env) => self.ready_error = ready.err(),
+        }
+        let is_ready = self.exit.is_none() && self.ready_error.is_none();
+        if is_ready {
+            self.schedule.set_service_ready(self.now_ms());
+        }
+        Ok(is_ready)
+    }
+
+    /// A fault can outlast the last step, and a service needs time to fail back after it.
+    fn traffic_end_ms(&self) -> Option<i64> {
+        let scenario = &self.plan.scenario;
+        let allowed = scenario.limits.iter().filter_map(|it| match it.what {
+            LimitKind::FailsBackWithin(time) => Some(time.ms()),
+            _ => None,
+        });
+        let failback_ms =
+            allowed.fold(FAILBACK_TIME_MS, i64::max) + scenario.service.as_ref()?.every.ms();
+        let limit_ms = self.schedule.zero_ms()? + scenario.time_limit.ms();
+        Some(limit_ms.min(self.schedule.faults_end_ms()? + failback_ms))
+    }
+
+    fn start_app(&mut self, id: Option<u64>) {
         let (stop, stopped) = oneshot::channel();
         self.stop_app = Some(stop);
-        let (command, output) = (self.plan.command.clone(), self.plan.app.output.clone());
+        let (command, mut output) = (self.plan.command.clone(), self.plan.app.output.clone());
         let (mut env, tail) = (self.context.app_env(), self.output.clone());
+        if self.plan.scenario.service.is_some() {
+            // Python would lose its buffered output when it is stopped.
+            env.insert("PYTHONUNBUFFERED", "1");
+            if !self.plan.app.shows_service_output {
+                output = Output::Discard;
+            }
+        }
         let prepared = self.context.launchers.pass_through(&command, &mut env);
         self.app.spawn(async move {
             let stop = async { stopped.await.unwrap_or(Exit::Interrupted) };
@@ -261,15 +363,22 @@ impl<'a> Timeline<'a> {
     }
 
     async fn bind_seeded_keys(&mut self) -> anyhow::Result<()> {
-        if let Some(clusters) = self.clusters
-            && let Some(seed) = &clusters.members().await[0].seed
-        {
+        let seed = match (self.clusters, &self.plan.target) {
+            (Some(clusters), _) => clusters.members().await[0].seed.clone(),
+            (None, Target::Shared { seed, .. }) => seed.clone(),
+            (None, _) => None,
+        };
+        if let Some(seed) = &seed {
             self.keys.add_regions_of(seed);
             self.context
                 .state
                 .add_seed(seed.clone(), self.plan.scenario.version)?;
         }
         Ok(())
+    }
+
+    fn instant(&self, ms: i64) -> Instant {
+        self.clock + Duration::from_millis(ms.max(0).unsigned_abs())
     }
 
     fn now_ms(&self) -> i64 {

@@ -2,12 +2,13 @@
 //! requests that reached no region, and the names that requests gave their keys.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use meridian_kms::{AccountId, KmsArn, Operation, RegionName};
 use meridian_node::{RequestListener, RequestRecord};
 
 use crate::role::RoleUsage;
+use crate::service::request_recorder::RequestRecorder;
 
 /// Distinct services and rejections that are counted. Clients choose their names.
 const KINDS_MAX: usize = 16;
@@ -87,13 +88,18 @@ impl KeyRequest {
 pub(crate) struct TrafficRecorder {
     /// Whether `key_requests` also gets the requests that succeeded.
     keeps_all_key_requests: bool,
+    service: Option<Arc<RequestRecorder>>,
     traffic: Mutex<Traffic>,
 }
 
 impl TrafficRecorder {
-    pub fn new(keeps_all_key_requests: bool) -> TrafficRecorder {
+    pub fn new(
+        keeps_all_key_requests: bool,
+        service: Option<Arc<RequestRecorder>>,
+    ) -> TrafficRecorder {
         TrafficRecorder {
             keeps_all_key_requests,
+            service,
             traffic: Mutex::default(),
         }
     }
@@ -112,6 +118,9 @@ impl RequestListener for TrafficRecorder {
         // Only Meridian's own clients name themselves.
         if request.client.is_some() {
             return;
+        }
+        if let Some(service) = &self.service {
+            service.add(request.clone().into(), 0);
         }
         let caller = request.caller.as_deref();
         self.traffic().role_usage.add(caller, &request.operation);

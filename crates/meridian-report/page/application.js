@@ -33,6 +33,9 @@ const RESULTS = {
   retried: "succeeded on retry",
 };
 
+const withCode = (text) =>
+  text.split("`").map((it, at) => (at % 2 ? element("code", {}, it) : unbroken(it)));
+
 /** The requests that failed or returned old data, by cause. */
 export function causes(summaries) {
   const rows = summaries.map((it) => {
@@ -41,7 +44,7 @@ export function causes(summaries) {
     return [
       unbroken(`${it.operation} in ${it.region}`),
       it.error ? element("code", {}, it.error) : "",
-      it.explanations.map((each) => element("span", { class: "cause" }, unbroken(line(each)))),
+      it.explanations.map((each) => element("span", { class: "cause" }, withCode(line(each)))),
       String(it.requests),
       moment(it.first_at_ms),
       element("span", { class: hasFailed ? "bad" : "" }, RESULTS[it.result]),

@@ -3,13 +3,16 @@
 import { causes } from "#page/application.js";
 import { card } from "#page/board.js";
 import { copyButton } from "#page/copy_button.js";
-import { element, mark } from "#page/dom.js";
+import { element, folded, mark } from "#page/dom.js";
 import { brokenPromise, guaranteeOf } from "#page/promises.js";
+import { inline } from "#page/prose.js";
+import { serviceSection } from "#page/service.js";
 import { count, grouped } from "#page/words.js";
 
 /** The verdict on a run in one sentence. */
-export function verdict({ application, cases, violation, promises }) {
+export function verdict({ application, service, cases, violation, promises, seen }) {
   const failed = cases.filter((it) => it.failure !== null).length;
+  if (service) return { good: !failed, words: `Your service ${failed ? "failed" : "survived"}` };
   if (application) {
     if (failed) return { good: false, words: "Your application failed" };
     const lost = application.requests - application.answered;
@@ -20,24 +23,35 @@ export function verdict({ application, cases, violation, promises }) {
     return { good: false, words: `Guarantee violated: ${guaranteeOf(violation, promises).title}` };
   }
   if (failed) return { good: false, words: `${failed} of ${count(cases.length, "step")} failed` };
+  if (seen === 0 && cases.length > 0) return { good: true, words: "The scenario passed" };
   return { good: true, words: "No guarantee was violated" };
 }
 
 /** What there is to say about it: what failed and why, or how much went well. */
-function details({ application, cases, violation, warnings, promises, output }, go) {
+function details({ application, service, cases, violation, warnings, promises, output }, go) {
   const failed = cases.filter((it) => it.failure !== null);
   const why = (...words) => element("p", {}, words);
+  const repeats = new Map();
+  for (const { name, failure } of failed) {
+    const times = (repeats.get(name + failure)?.times ?? 0) + 1;
+    repeats.set(name + failure, { name, failure, times });
+  }
+  const failures = [...repeats.values()].map(({ name, failure, times }) =>
+    why(element("code", {}, name), " ", inline(failure), times > 1 && ` (${times} times)`),
+  );
+  const requests = () => causes(application.causes);
   return [
-    failed.map((it) => why(element("code", {}, it.name), ` ${it.failure}`)),
-    application && element("p", {}, answered(application)),
-    warnings.map((it) => why(element("strong", {}, "Warning: "), it)),
-    application?.causes.length > 0 && causes(application.causes),
+    service ? serviceSection(service, failures) : failures,
+    application && !service && element("p", {}, answered(application)),
+    warnings.map((it) => why(element("strong", {}, "Warning: "), inline(it))),
+    application?.causes.length > 0 && (service ? folded("Failed KMS requests", requests) : requests()),
     output && applicationOutput(output),
     application &&
       violation &&
       why(mark(false), "Meridian violated one of its own guarantees. Please report this as a bug."),
     violation && brokenPromise(violation, promises, go),
     !application &&
+      !service &&
       cases.length > 0 &&
       !failed.length &&
       element("p", {}, `${count(cases.length, "step")} had the expected result.`),

@@ -33,7 +33,7 @@ export function parts(text) {
   });
 }
 
-function inline(text) {
+export function inline(text) {
   return parts(text).map(({ code, words, href }) => {
     if (code) return element("code", {}, code);
     return href ? element("a", { href, rel: "noreferrer" }, words) : words;

@@ -20,6 +20,8 @@ import { count, duration, grouped, keyName, list, moment } from "#page/words.js"
 
 /** Everything about a run, from its JSON document. */
 export function sections(report) {
+  // A run on another process's cluster has no history.
+  if (report.regions.length === 0) return [element("main", {}, headline(report))];
   const cluster = clusterOf(report);
   const look = looking(() => draw());
   const { application, violation } = report;

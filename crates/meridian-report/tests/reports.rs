@@ -32,6 +32,7 @@ fn run<'a>(history: &'a History, verdict: &'a Verdict) -> Run<'a> {
         warnings: &[],
         application: None,
         output: None,
+        service: None,
         key_names: &[],
     }
 }

@@ -1,5 +1,7 @@
 //! What a step does.
 
+use std::collections::BTreeMap;
+
 use meridian_chaos::{At, Profile};
 use meridian_proto::v1;
 use schemars::JsonSchema;
@@ -94,6 +96,9 @@ pub enum Probe {
         /// The request body.
         #[serde(default)]
         body: String,
+        /// The request headers. Needs version 4.
+        #[serde(default)]
+        headers: BTreeMap<String, String>,
         /// The expected status code.
         #[serde(default = "ok")]
         status: u16,

@@ -14,6 +14,7 @@ use crate::scenario::{ExpectedVerdict, Scenario};
 use crate::seed::Seed;
 
 mod requests;
+mod service;
 mod steps;
 mod test_faults;
 mod timing;
@@ -45,6 +46,7 @@ pub(crate) fn mistakes(
     check.key_variables();
     check.timing();
     check.tests();
+    check.service();
     for (index, step) in scenario.timeline.iter().enumerate() {
         check.path = vec!["timeline".into(), index.to_string()];
         check.step(index, step);
@@ -94,6 +96,7 @@ impl<'a> Check<'a> {
         } else if scenario.timeline.is_empty()
             && scenario.workload.is_none()
             && scenario.run.is_empty()
+            && scenario.service.is_none()
             && scenario.limits.is_empty()
             && !scenario.names_tests()
         {
@@ -151,7 +154,7 @@ impl<'a> Check<'a> {
 
     /// The application could not tell two keys with one variable apart.
     fn key_variables(&mut self) {
-        if self.scenario.run.is_empty() {
+        if self.scenario.run.is_empty() && self.scenario.service.is_none() {
             return;
         }
         let mut names = BTreeMap::new();

@@ -34,6 +34,25 @@ pub enum LimitKind {
     KeysLeft(usize),
     /// No ciphertext opens in only one region of a key that has replicas.
     ReplicasCanDecrypt,
+    /// Like `Succeeded`, but a failed request and its repeat in another region count as one.
+    SucceededAcrossRegions(f64),
+    ProbesSucceeded(f64),
+    FailsOverWithin(Span),
+    FailsBackWithin(Span),
+    /// What a service encrypts during an outage can be decrypted in its key's other regions.
+    CiphertextsDecrypt,
+}
+
+impl LimitKind {
+    pub fn needs_service(&self) -> bool {
+        matches!(
+            self,
+            LimitKind::ProbesSucceeded(_)
+                | LimitKind::FailsOverWithin(_)
+                | LimitKind::FailsBackWithin(_)
+                | LimitKind::CiphertextsDecrypt
+        )
+    }
 }
 
 impl FromStr for Limit {
@@ -43,6 +62,19 @@ impl FromStr for Limit {
         let words: Vec<&str> = text.split_whitespace().collect();
         let operation = words.first().and_then(|name| Operation::from_name(name));
         let what = match &words[usize::from(operation.is_some())..] {
+            ["succeeded", share @ .., "across", "regions"] => {
+                percent(share).map(LimitKind::SucceededAcrossRegions)
+            }
+            ["probes", "succeeded", share @ ..] => percent(share).map(LimitKind::ProbesSucceeded),
+            ["fails", "over", "within", span @ ..] if !span.is_empty() => {
+                Some(LimitKind::FailsOverWithin(span.join(" ").parse()?))
+            }
+            ["fails", "back", "within", span @ ..] if !span.is_empty() => {
+                Some(LimitKind::FailsBackWithin(span.join(" ").parse()?))
+            }
+            ["ciphertexts", "decrypt", "in", "every", "region"] => {
+                Some(LimitKind::CiphertextsDecrypt)
+            }
             ["succeeded", share @ ..] => percent(share).map(LimitKind::Succeeded),
             ["answered", share @ ..] => percent(share).map(LimitKind::Answered),
             ["recovers", "within", span @ ..] if !span.is_empty() => {
@@ -56,9 +88,13 @@ impl FromStr for Limit {
             }
             _ => None,
         };
+        let what = what.filter(|it| operation.is_none() || !it.needs_service());
         let what = what.ok_or_else(|| {
             let what = "is not a limit; use `[OPERATION] succeeded 99.9%`, `[OPERATION] recovers \
-                        within 5s`, `at most 2 keys left` or `replicas can decrypt`";
+                        within 5s`, `at most 2 keys left`, `replicas can decrypt` or `[OPERATION] \
+                        succeeded 99% across regions`; for a service, also `probes succeeded 99%`, \
+                        `fails over within 5s`, `fails back within 30s` or `ciphertexts decrypt \
+                        in every region`";
             ValueError::new(text, what)
         })?;
         Ok(Limit { operation, what })
@@ -87,6 +123,13 @@ impl fmt::Display for Limit {
             LimitKind::Succeeded(share) => write!(f, "succeeded {share}%"),
             LimitKind::Answered(share) => write!(f, "answered {share}%"),
             LimitKind::RecoversWithin(span) => write!(f, "recovers within {span}"),
+            LimitKind::SucceededAcrossRegions(share) => {
+                write!(f, "succeeded {share}% across regions")
+            }
+            LimitKind::ProbesSucceeded(share) => write!(f, "probes succeeded {share}%"),
+            LimitKind::FailsOverWithin(span) => write!(f, "fails over within {span}"),
+            LimitKind::FailsBackWithin(span) => write!(f, "fails back within {span}"),
+            LimitKind::CiphertextsDecrypt => f.write_str("ciphertexts decrypt in every region"),
             LimitKind::KeysLeft(count) => write!(f, "at most {count} keys left"),
             LimitKind::ReplicasCanDecrypt => f.write_str("replicas can decrypt"),
         }
@@ -107,12 +150,18 @@ mod tests {
             "recovers within 1m 30s",
             "at most 2 keys left",
             "replicas can decrypt",
+            "Encrypt succeeded 99% across regions",
+            "probes succeeded 99%",
+            "fails over within 5s",
+            "fails back within 1m 30s",
+            "ciphertexts decrypt in every region",
         ] {
             assert_eq!(text.parse::<Limit>().unwrap().to_string(), text);
         }
         for wrong in [
             "Dance answered 9%",
             "answered 101%",
+            "Encrypt fails over within 5s",
             "recovers within soon",
             "",
         ] {

@@ -56,6 +56,9 @@ pub struct Performance {
     time_is_over: bool,
     /// The application has ended, and makes no more calls.
     application_ended: bool,
+    /// The initial keys exist, and the driver has to start the service.
+    awaits_service: bool,
+    is_service_ready: bool,
     next_id: u64,
     /// How many steps have finished at least once.
     steps_done: usize,
@@ -112,6 +115,8 @@ impl Performance {
             trouble: None,
             time_is_over: false,
             application_ended: false,
+            awaits_service: false,
+            is_service_ready: false,
             next_id: 0,
             steps_done: 0,
         }
@@ -150,8 +155,10 @@ impl Performance {
             return Vec::new();
         }
         let Some(setup) = self.setups.front() else {
-            let settled = self.settled.iter().all(|it| it.holds(view));
-            return match settled {
+            let settled = self.is_service_ready || self.settled.iter().all(|it| it.holds(view));
+            self.awaits_service =
+                settled && self.scenario.service.is_some() && !self.is_service_ready;
+            return match settled && !self.awaits_service {
                 true => self.timeline_begins(now_ms, view),
                 false => Vec::new(),
             };
@@ -288,6 +295,21 @@ impl Performance {
         self.next_id += 1;
         self.running.insert(id, running);
         Due { id, step, task }
+    }
+
+    /// Whether the timeline waits for [`Performance::set_service_ready`].
+    pub fn awaits_service(&self) -> bool {
+        self.awaits_service
+    }
+
+    /// The start of the service does not count toward the time limit.
+    pub fn set_service_ready(&mut self, now_ms: i64) {
+        (self.is_service_ready, self.start_ms) = (true, Some(now_ms));
+    }
+
+    /// When the last fault so far has ended, or will.
+    pub fn faults_end_ms(&self) -> Option<i64> {
+        self.steps.iter().filter_map(|it| it.ended_ms).max()
     }
 
     /// When something is due by time alone.

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use crate::key::InitialKey;
 use crate::limit::Limit;
 use crate::numbers::Numbers;
+use crate::service::Service;
 use crate::span::Span;
 use crate::step::{Step, Trigger};
 use crate::test_fault::TestFault;
@@ -56,6 +57,9 @@ pub struct Scenario {
     /// such as `orders` in `MERIDIAN_KEY_ORDERS`.
     #[serde(default)]
     pub run: Vec<String>,
+    /// Instead of `run`: an application that does not exit, such as a server. Needs version 4.
+    #[serde(default)]
+    pub service: Option<Service>,
     /// The IDs of the tests to run. Default: all tests of the command.
     #[serde(default)]
     pub tests: Vec<String>,
@@ -85,7 +89,7 @@ impl Scenario {
     /// Does it say something that only a real application can do?
     pub fn needs_application(&self) -> bool {
         let waits = |step: &Step| matches!(step.trigger, Trigger::Before(_));
-        let has_command = !self.run.is_empty() || self.names_tests();
+        let has_command = !self.run.is_empty() || self.service.is_some() || self.names_tests();
         has_command || !self.limits.is_empty() || self.timeline.iter().any(waits)
     }
 

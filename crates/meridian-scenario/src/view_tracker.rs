@@ -66,6 +66,11 @@ impl ViewTracker {
         }
     }
 
+    /// Each name, alias, ID and ARN of a key, as the scenario writes it.
+    pub fn used_keys(&self) -> impl Iterator<Item = &String> {
+        self.spellings.values().flatten()
+    }
+
     pub fn view(&self) -> &View {
         &self.view
     }

@@ -106,3 +106,18 @@ pub fn counted(count: impl Display, noun: &str) -> String {
         other => format!("{other} {noun}s"),
     }
 }
+
+/// Each line once, with its count if it is repeated.
+pub fn without_repeats(lines: impl IntoIterator<Item = String>) -> Vec<String> {
+    let mut counts = std::collections::BTreeMap::new();
+    for (position, line) in lines.into_iter().enumerate() {
+        counts.entry(line).or_insert((position, 0_usize)).1 += 1;
+    }
+    let mut lines: Vec<_> = counts.into_iter().collect();
+    lines.sort_by_key(|it| it.1);
+    let with_count = |(line, (_, count))| match count {
+        1 => line,
+        _ => format!("{line} ({count} times)"),
+    };
+    lines.into_iter().map(with_count).collect()
+}

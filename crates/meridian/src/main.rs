@@ -24,6 +24,7 @@ mod progress;
 mod replays;
 mod report;
 mod report_files;
+mod service_output;
 mod shell;
 mod signal;
 mod span;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use meridian_escape::{shell, terminal};
 use meridian_harness::{Control, Event, OnEvent};
-use meridian_scenario::{CallEnd, Ending, StepRecord};
+use meridian_scenario::{Action, CallEnd, Ending, Scenario, Step, StepRecord, Trigger};
 
 use crate::activity::{self, Activity};
 use crate::console::{Console, bad, bold, counted, dim, good};
@@ -20,14 +20,33 @@ pub enum Steps {
     All,
 }
 
-/// Prints each event. With the name of a scenario, it also prints where its cluster runs.
-pub fn printer(console: Console, scenario: Option<&str>, steps: Steps) -> OnEvent {
-    let scenario = scenario.map(str::to_owned);
+/// Prints each event. With a scenario, it also prints where its cluster runs, and leaves repeated
+/// probes to [`print_repeated_probes`].
+pub fn printer(console: Console, scenario: Option<&Scenario>, steps: Steps) -> OnEvent {
+    let repeated: BTreeSet<String> = scenario
+        .into_iter()
+        .flat_map(repeated_probes)
+        .map(|it| it.name.clone())
+        .collect();
+    let has_service = scenario.is_some_and(|it| it.service.is_some());
+    let scenario = scenario.map(|it| it.name.clone());
     Arc::new(move |event| match (event, &scenario) {
         (Event::ClusterStarted(url), Some(name)) => console.say(format!("{name} runs at {url}")),
         // An application may write to the terminal next.
         (Event::ClusterStarted(_), None) => activity::suspended(|| {}),
         (Event::Warning(text), _) => warn_once(text),
+        (Event::StepEnded(step), _) if repeated.contains(&step.step) => {}
+        // A check mark at the start of an outage would suggest that the service has survived it.
+        (Event::StepEnded(step), _) if has_service && step.ending == Ending::Done => {
+            print_step(
+                console,
+                &StepRecord {
+                    met: None,
+                    ..step.clone()
+                },
+                steps,
+            );
+        }
         (Event::StepEnded(step), _) => print_step(console, step, steps),
         (Event::AwsHostRefused(host), _) => Console::beside_a_program().say(format!(
             "meridian: blocked a connection to the real AWS host {host}; \
@@ -35,6 +54,40 @@ pub fn printer(console: Console, scenario: Option<&str>, steps: Steps) -> OnEven
             shell(host)
         )),
     })
+}
+
+fn repeated_probes(scenario: &Scenario) -> impl Iterator<Item = &Step> {
+    let steps = scenario.timeline.iter();
+    steps.filter(|it| {
+        matches!(
+            (&it.action, &it.trigger),
+            (Action::Probe(_), Trigger::Every { .. })
+        )
+    })
+}
+
+/// One line for each probe step with `every`.
+pub fn print_repeated_probes(console: Console, scenario: &Scenario, records: &[StepRecord]) {
+    for step in repeated_probes(scenario) {
+        let own = records
+            .iter()
+            .filter(|it| it.step == step.name && it.ended_ms.is_some());
+        let Some(first) = own.clone().next() else {
+            continue;
+        };
+        let all: usize = own.clone().map(StepRecord::runs).sum();
+        let met: usize = own
+            .filter(|it| it.met == Some(true))
+            .map(StepRecord::runs)
+            .sum();
+        let mark = if met == all { good("✓") } else { bad("✗") };
+        let line = format!(
+            "{}: {} → {met} of {all} as expected",
+            step.name,
+            step.say.as_ref().unwrap_or(&first.action)
+        );
+        console.say(format!("{:>8}  {mark} {}", start(first), terminal(&line)));
+    }
 }
 
 /// A hunt runs the same command many times.

@@ -5,14 +5,15 @@ use std::ops::Range;
 
 use meridian_kms::RegionName;
 
-use crate::application::OperationSummary;
 use crate::application::faults::RegionFaults;
 use crate::application::requests::{End, Requests};
+use crate::application::{OperationSummary, failover};
 
 #[derive(Default)]
 struct Group {
     requests: usize,
     answered: usize,
+    failed_over: usize,
     /// The calls between two resets, by the number of resets before them.
     epochs: BTreeMap<usize, Vec<CallEnd>>,
 }
@@ -43,6 +44,12 @@ pub(super) fn summaries(
             is_answered: it.end == End::Answered,
         }));
     }
+    for (target, count) in failover::counts(requests) {
+        groups
+            .entry((target.region, target.operation.name()))
+            .or_default()
+            .failed_over = count;
+    }
     let summary = |((region, operation), group): ((usize, _), Group)| {
         let outages: Vec<_> = group.epochs.into_values().flat_map(outages).collect();
         let lengths = outages.iter().map(|it| it.end - it.start);
@@ -52,6 +59,7 @@ pub(super) fn summaries(
             operation,
             requests: group.requests,
             answered: group.answered,
+            failed_over: group.failed_over,
             longest_outage_ms: lengths.max().unwrap_or(0),
             recovery_ms: recoveries.max().unwrap_or(0),
         }

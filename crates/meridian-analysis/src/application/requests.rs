@@ -25,6 +25,8 @@ pub(super) struct Requests {
     running: BTreeMap<u64, (usize, Option<usize>)>,
     /// The indexes of the lookups of Meridian's own clients.
     lookups: BTreeSet<usize>,
+    /// For each request, whether it names its key by an ARN.
+    has_arn: Vec<bool>,
     targets: Interner<Target>,
     subjects: Interner<Subject>,
     codes: Interner<String>,
@@ -84,6 +86,7 @@ pub(super) struct Request<'a> {
     pub(super) subject: &'a Subject,
     /// A hash of what was sent, if the history has one.
     pub(super) body: Option<NonZeroU64>,
+    pub(super) has_arn: bool,
     pub(super) first: &'a Attempt,
     pub(super) retries: &'a [Attempt],
 }
@@ -148,6 +151,9 @@ impl Requests {
         }
         let (region, operation, key) = (call.region, call.operation, call.key);
         self.running.insert(call.call, (index, None));
+        let key_name = call.manner.as_ref().and_then(|it| it.key_name.as_ref());
+        self.has_arn
+            .push(key_name.is_some_and(|it| it.starts_with("arn:")));
         self.stored.push(StoredRequest {
             first: attempt,
             body: call.manner.as_ref().map(|it| hash(&it.request)),
@@ -224,6 +230,7 @@ impl Requests {
             target: *self.targets.get(it.target),
             subject: self.subjects.get(it.subject),
             body: it.body,
+            has_arn: self.has_arn[index],
             first: &it.first,
             retries: self.retries.get(&index).map_or(&[], Vec::as_slice),
         })

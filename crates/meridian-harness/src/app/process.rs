@@ -29,6 +29,7 @@ pub enum Output {
     Stderr,
     /// All of it into a file.
     File(PathBuf),
+    Discard,
 }
 
 use crate::error::{Interrupted, advice};
@@ -47,6 +48,10 @@ pub enum Exit {
     Status(ExitStatus),
     TimedOut,
     Interrupted,
+    /// A service has run until the end of the timeline.
+    Stopped,
+    /// A service has exited with code 0 before that.
+    Premature,
 }
 
 impl Exit {
@@ -58,6 +63,8 @@ impl Exit {
                 Some(code) => format!("exited with code {code}"),
                 None => format!("was killed by {status}"),
             }),
+            Exit::Stopped => None,
+            Exit::Premature => Some("exited with code 0".into()),
             Exit::TimedOut => Some("exceeded its time limit".into()),
             Exit::Interrupted => Some("was interrupted".into()),
         }
@@ -70,6 +77,8 @@ impl Exit {
                 (Some(code), _) => u8::try_from(code).unwrap_or(1),
                 (None, signal) => 128 + u8::try_from(signal.unwrap_or(0)).unwrap_or(0),
             },
+            Exit::Stopped => 0,
+            Exit::Premature => 1,
             Exit::TimedOut => 124,
             Exit::Interrupted => Interrupted::EXIT_CODE,
         }
@@ -139,10 +148,11 @@ fn output_files(output: &Output) -> std::io::Result<(File, File)> {
     let stderr: File = match output {
         Output::Inherit | Output::Stderr => std::io::stderr().as_fd().try_clone_to_owned()?.into(),
         Output::File(path) => File::create(path)?,
+        Output::Discard => File::options().write(true).open("/dev/null")?,
     };
     let stdout = match output {
         Output::Inherit => std::io::stdout().as_fd().try_clone_to_owned()?.into(),
-        Output::Stderr | Output::File(_) => stderr.try_clone()?,
+        Output::Stderr | Output::File(_) | Output::Discard => stderr.try_clone()?,
     };
     Ok((stdout, stderr))
 }

@@ -1,5 +1,6 @@
 //! Probes of the user's own application.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
@@ -21,7 +22,10 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub async fn probe(it: &ExpectedProbe, env: &AppEnv) -> Result<(), String> {
     let ends = Instant::now() + Duration::from_millis(it.within.ms().unsigned_abs());
     loop {
-        let asked = match (once(&it.probe, env).await, it.fails) {
+        let asked = match (
+            once(&it.probe, env, &Output::Stderr, TIMEOUT).await,
+            it.fails,
+        ) {
             (Err(_), true) => Ok(()),
             (Ok(()), true) => Err("expected the probe to fail, but it succeeded".into()),
             (asked, false) => asked,
@@ -33,41 +37,59 @@ pub async fn probe(it: &ExpectedProbe, env: &AppEnv) -> Result<(), String> {
     }
 }
 
-async fn once(probe: &Probe, env: &AppEnv) -> Result<(), String> {
+pub(super) async fn once(
+    probe: &Probe,
+    env: &AppEnv,
+    output: &Output,
+    timeout: Duration,
+) -> Result<(), String> {
     let asked = async {
         match probe {
             Probe::Http {
                 url,
                 method,
                 body,
+                headers,
                 status,
-            } => over_http(url, *method, body, *status).await,
+            } => over_http(url, http_request(url, *method, body, headers)?, *status).await,
             Probe::Command(line) => {
                 let words: Vec<OsString> = line.iter().map(Into::into).collect();
-                let ended =
-                    run_process(&words, env, &Output::Stderr, None, std::future::pending()).await;
+                let ended = run_process(&words, env, output, None, std::future::pending()).await;
                 let failure = ended.map_or_else(|why| Some(format!("{why:#}")), Exit::failure);
                 failure.map_or(Ok(()), Err)
             }
         }
     };
-    tokio::time::timeout(TIMEOUT, asked)
+    tokio::time::timeout(timeout, asked)
         .await
-        .unwrap_or_else(|_| Err(format!("timed out after {} s", TIMEOUT.as_secs())))
+        .unwrap_or_else(|_| Err(format!("timed out after {} s", timeout.as_secs_f64())))
 }
 
-async fn over_http(url: &str, method: Method, body: &str, wanted: u16) -> Result<(), String> {
+type HttpRequest = http::Request<Full<bytes::Bytes>>;
+
+pub(super) fn http_request(
+    url: &str,
+    method: Method,
+    body: &str,
+    headers: &BTreeMap<String, String>,
+) -> Result<HttpRequest, String> {
     let method = match method {
         Method::Get => http::Method::GET,
         Method::Post => http::Method::POST,
     };
     let request = http::Request::builder().method(method).uri(url);
+    let request = headers
+        .iter()
+        .fold(request, |it, (name, value)| it.header(name, value));
     let request = request.body(Full::new(bytes::Bytes::from(body.to_owned())));
-    let request = request.map_err(|error| format!("{url}: {error}"))?;
+    request.map_err(|error| format!("{url}: {error}"))
+}
+
+async fn over_http(url: &str, request: HttpRequest, wanted: u16) -> Result<(), String> {
     let client = Client::builder(TokioExecutor::new()).build_http();
     let answer = client.request(request).await;
     let status = answer
-        .map_err(|error| format!("{url}: {error}"))?
+        .map_err(|error| format!("{url}: {}", anyhow::Error::new(error).root_cause()))?
         .status()
         .as_u16();
     match status == wanted {
@@ -130,6 +152,7 @@ mod tests {
             url,
             method,
             body,
+            headers: BTreeMap::new(),
             status,
         };
         assert!(asked(absent, false).await.is_err());

@@ -171,7 +171,7 @@ impl Performance {
                 records.push(record);
             }
         }
-        let unsettled = self.zero_ms.is_none().then(|| {
+        let unsettled = (self.zero_ms.is_none() && !self.awaits_service).then(|| {
             let limit = self.scenario.time_limit;
             format!("the initial keys were not ready after {limit}")
         });

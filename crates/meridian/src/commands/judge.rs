@@ -58,6 +58,7 @@ pub fn run(args: &JudgeArgs) -> anyhow::Result<()> {
             warnings: &[],
             application: None,
             output: None,
+            service: None,
             key_names: &[],
         };
         report_files::write(console, directory, &run)?;

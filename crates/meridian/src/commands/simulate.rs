@@ -186,6 +186,7 @@ fn write_report(
         warnings: &[],
         application: None,
         output: None,
+        service: None,
         key_names: &[],
     };
     report_files::write(console, directory, &run)

@@ -1,6 +1,8 @@
 //! `meridian test -- COMMAND`: runs an application's tests against a cluster, and says whether the
 //! application survived.
 
+mod failover;
+mod failover_args;
 mod json;
 mod run;
 mod seed_file;
@@ -23,6 +25,8 @@ use crate::args::app::AppArgs;
 use crate::args::cluster::ClusterArgs;
 use crate::args::given::{GivenFlags, OUTPUT_OPTIONS};
 use crate::commands::scenario::files;
+use crate::commands::test::failover::{Prepared, Rehearsal};
+use crate::commands::test::failover_args::FailoverArgs;
 use crate::commands::test::run::Run;
 use crate::console::{Console, dim};
 use crate::failure::{CouldNotRun, EndWith, Interrupted};
@@ -81,6 +85,8 @@ pub struct TestArgs {
     cluster: ClusterArgs,
     #[command(flatten)]
     app: AppArgs,
+    #[command(flatten)]
+    rehearsal: FailoverArgs,
     /// Write a seed file with the keys and aliases that the command expects
     ///
     /// For tests with fixed ARNs. Runs the command without faults until no more keys are missing, and
@@ -110,7 +116,7 @@ pub struct TestArgs {
     #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
     pub output: OutputFormat,
-    /// Also show each of Meridian's own guarantees
+    /// Also show each of Meridian's own guarantees, and the output of a service
     #[arg(short, long, help_heading = OUTPUT_OPTIONS)]
     verbose: bool,
     /// Your test command with its arguments, after `--`
@@ -152,22 +158,28 @@ pub async fn run(mut args: TestArgs) -> anyhow::Result<()> {
             .await
             .context(CouldNotRun)?;
     }
+    let mut runs = Vec::new();
+    if args.rehearsal.failover {
+        runs.extend(
+            prepare_failover(&mut args, &interrupt)
+                .await
+                .context(CouldNotRun)?,
+        );
+        runs.iter().try_for_each(|run| show(console, &args, run))?;
+    }
     let read = |file: &Path| files::read(file, &args.cluster.seed_settings(), args.time_limit);
     let scenario = args.scenario.as_deref().map(read).transpose();
     let scenario = scenario.context(CouldNotRun)?.map(|(scenario, _)| scenario);
     let profiles = match (args.cluster.profile.as_slice(), &scenario) {
+        _ if !runs.is_empty() => Vec::new(),
         ([], Some(_)) => vec![None],
         ([], None) => vec![Some(DEFAULT_PROFILE)],
         (given, _) => given.iter().copied().map(Some).collect(),
     };
-    let mut runs = Vec::new();
     for profile in profiles {
         let run = run_once(&args, scenario.as_ref(), profile, &interrupt).await;
         let run = run.context(CouldNotRun)?;
-        if let Some(directory) = &args.report {
-            write_report(console, &directory.join(&run.name), &run)?;
-        }
-        terminal::show(console, &run, args.verbose);
+        show(console, &args, &run)?;
         runs.push(run);
         if interrupt.is_requested() {
             break;
@@ -191,6 +203,45 @@ pub async fn run(mut args: TestArgs) -> anyhow::Result<()> {
     }
 }
 
+fn show(console: Console, args: &TestArgs, run: &Run) -> anyhow::Result<()> {
+    if let Some(directory) = &args.report {
+        write_report(console, &directory.join(&run.name), run)?;
+    }
+    terminal::show(console, run, args.verbose);
+    Ok(())
+}
+
+/// Changes `args` to run the new scenario, or returns the run in which the service failed without faults.
+async fn prepare_failover(
+    args: &mut TestArgs,
+    interrupt: &Interrupt,
+) -> anyhow::Result<Option<Run>> {
+    let profile = args.cluster.profile.first().copied();
+    let rehearsal = Rehearsal {
+        flags: &args.rehearsal,
+        cluster: &args.cluster,
+        app: &args.app,
+        command: &args.command,
+        limits: &args.limit,
+        profile: profile.unwrap_or(DEFAULT_PROFILE),
+        interrupt,
+    };
+    Ok(match rehearsal.prepare().await? {
+        Prepared::Scenario(path) => {
+            (args.scenario, args.command, args.limit) = (Some(path), Vec::new(), Vec::new());
+            None
+        }
+        Prepared::Failed(result) => Some(Run {
+            name: Profile::Instant.name().to_owned(),
+            command: shell_line(&args.command),
+            again: args.again(profile),
+            write_seed_file: None,
+            random_seed: 0,
+            result: *result,
+        }),
+    })
+}
+
 async fn run_once(
     args: &TestArgs,
     scenario: Option<&Scenario>,
@@ -202,15 +253,19 @@ async fn run_once(
     let name = scenario_name.into_iter().chain(profile.map(Profile::name));
     let (name, command) = (
         name.collect::<Vec<_>>().join("-"),
-        shell_line(plan.command()),
+        match plan.command() {
+            [] => "the service".to_owned(),
+            words => shell_line(words),
+        },
     );
     let console = Console::beside_a_program();
     console.say(dim(&format!("running `{command}` under {name}")));
-    let printer = progress::printer(console, scenario_name, Steps::Narrated);
+    let printer = progress::printer(console, scenario, Steps::Narrated);
     let control = Control::new(interrupt, printer);
-    progress::follow(&control, true);
+    progress::follow(&control, plan.scenario.service.is_none() || args.verbose);
     let result = meridian_harness::run(&plan, &control).await?;
     activity::clear();
+    progress::print_repeated_probes(console, &plan.scenario, &result.outcome.steps);
     if let (Some(why), false) = (&result.outcome.trouble, interrupt.is_requested()) {
         bail!("{why}");
     }
@@ -235,7 +290,7 @@ impl TestArgs {
             plan.set_command(&self.command);
         }
         ensure!(
-            !plan.command().is_empty(),
+            !plan.command().is_empty() || plan.scenario.service.is_some(),
             "no command to run: add one after `--`, or as `run` in the scenario"
         );
         self.cluster.apply_to(&mut plan.scenario);
@@ -246,11 +301,18 @@ impl TestArgs {
             plan.set_time_limit(limit);
         }
         let scenario = &mut plan.scenario;
+        if let Some(limit) = self.limit.iter().find(|it| it.what.needs_service()) {
+            ensure!(
+                scenario.service.is_some(),
+                "`{limit}` needs --failover, or a scenario with `service`"
+            );
+        }
         scenario.limits.extend(self.limit.iter().cloned());
         scenario.profile = profile.map_or(scenario.profile, Into::into);
         scenario.seed = self.random_seed.unwrap_or(scenario.seed);
         plan.app = self.app.options(&self.cluster);
         plan.app.allow_no_calls = self.allow_no_calls;
+        plan.app.shows_service_output = self.verbose;
         plan.app.capture_output = self.report.is_some();
         plan.app.output = match self.output {
             OutputFormat::Table => Output::Inherit,
@@ -276,6 +338,10 @@ impl TestArgs {
         line.option("--scenario", &self.scenario);
         line.option("--profile", profile.map(Profile::name));
         let mut except = vec!["scenario", "profile", "write-seed-file"];
+        let in_scenario = FailoverArgs::long_names();
+        if self.rehearsal.failover && self.scenario.is_some() {
+            except.extend(in_scenario.iter().map(String::as_str).chain(["limit"]));
+        }
         for (name, value) in &self.implied_flags {
             line.option(&format!("--{name}"), [value]);
             except.push(name);
@@ -296,6 +362,7 @@ fn write_report(console: Console, directory: &Path, run: &Run) -> anyhow::Result
         cases: &run.result.cases(&run.command),
         warnings: &run.result.warnings().collect::<Vec<_>>(),
         application: Some(&run.result.application),
+        service: run.result.service_result(),
         output: run.result.output.as_deref(),
         key_names: &run.result.keys,
     };

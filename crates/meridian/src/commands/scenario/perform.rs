@@ -6,9 +6,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
+use meridian_analysis::service::ServiceResult;
 use meridian_analysis::{Application, Case, Run};
-use meridian_harness::{Control, Interrupt, Plan, Status, step_cases};
+use meridian_client::Cluster;
+use meridian_harness::{Connection, Control, Interrupt, Plan, Status, Target, step_cases};
 use meridian_judge::{History, Verdict};
+use meridian_scenario::scenario::Lags;
 use meridian_scenario::seed::{Authorization, Seed};
 use meridian_scenario::{Scenario, ScenarioResult};
 use meridian_sim::scenario::{Performed, RunOptions, perform};
@@ -23,7 +26,7 @@ use crate::failure::{Interrupted, advice};
 use crate::flags::whole;
 use crate::progress::{self, Steps, print_step, printer};
 use crate::shell::CommandLine;
-use crate::{activity, report_files, span};
+use crate::{activity, report_files, service_output, span};
 
 #[derive(Args)]
 pub struct PerformArgs {
@@ -34,6 +37,14 @@ pub struct PerformArgs {
     /// The cluster options that need real nodes are then refused.
     #[arg(long, conflicts_with_all = ClusterArgs::live_only())]
     simulate: bool,
+    /// Use this running cluster, such as that of a service in compose or Kubernetes
+    ///
+    /// The cluster keeps its own faults, and its profile unless the run sets one. The scenario's
+    /// faults are removed at the end, also after Ctrl-C. --seed-file only tells the steps the names
+    /// and accounts of its keys. Meridian's guarantees are not checked.
+    #[arg(long, value_name = "URL", conflicts_with_all = ClusterArgs::live_only())]
+    #[arg(conflicts_with_all = ["simulate", "seeds", "trace", "history", "nodes_per_region", "random_seed"])]
+    endpoint: Option<String>,
     #[command(flatten)]
     pub cluster: ClusterArgs,
     /// Let the scenario's commands keep your real AWS credentials and config
@@ -62,7 +73,7 @@ pub struct PerformArgs {
     #[arg(long, value_name = "DIR")]
     #[arg(help_heading = OUTPUT_OPTIONS)]
     report: Option<PathBuf>,
-    /// Show each guarantee and the replication timings
+    /// Show each guarantee, the replication timings and the output of a service
     #[arg(short, long)]
     #[arg(help_heading = OUTPUT_OPTIONS)]
     verbose: bool,
@@ -87,6 +98,7 @@ impl PerformArgs {
 #[derive(Default)]
 pub struct Extras {
     pub application: Option<Application>,
+    pub service: Option<ServiceResult>,
     /// The end of the application's output.
     pub output: Option<String>,
     /// Pairs of a name in the scenario and a key ID.
@@ -154,7 +166,7 @@ pub async fn run(
             if options.seed_file.is_none() && scenario.drawn.is_none() {
                 announce(console, scenario);
             }
-            live(console, scenario, args).await?
+            live(console, scenario, options.seed_file.clone(), args).await?
         }
     };
     let seed = args.simulate.then_some(performed.outcome.seed);
@@ -165,6 +177,11 @@ pub async fn run(
         .filter_map(|it| Some((&it.name, it.failure.as_ref()?)));
     let broken = broken.map(|(name, why)| format!("{name}: {why}"));
     performed.outcome.unmet.extend(broken);
+    if let Some(service) = &extras.service {
+        console.say("");
+        console.say(bold("what the service's users saw:"));
+        service_output::print(console, service, extras.output.as_deref());
+    }
     show::print(console, &performed.outcome, args.verbose);
     if let Some(directory) = &args.report {
         let write = |run: &Run<'_>| report_files::write(console, directory, run);
@@ -175,6 +192,9 @@ pub async fn run(
         let mut document = serde_json::to_value(&outcome).context("serializing the result")?;
         if args.trace {
             document["trace"] = Value::from(trace);
+        }
+        if let Some(service) = &extras.service {
+            document["service"] = json!(service);
         }
         document["met"] = json!(outcome.is_met());
         console.document(&document);
@@ -212,6 +232,7 @@ pub fn report<T>(
         cases,
         warnings: &[],
         application: extras.application.as_ref(),
+        service: extras.service.as_ref(),
         output: extras.output.as_deref(),
         key_names: &extras.key_names,
     })
@@ -230,7 +251,7 @@ pub fn cases(outcome: &ScenarioResult) -> Vec<Case> {
 fn check_simulation(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
     anyhow::ensure!(
         !scenario.needs_application(),
-        "`run`, `tests`, `test_faults`, `limits` and `before` need a real application: remove --simulate"
+        "`service`, `run`, `tests`, `test_faults`, `limits` and `before` need a real application: remove --simulate"
     );
     if options
         .seed_file
@@ -267,19 +288,28 @@ fn simulate(
 async fn live(
     console: Console,
     scenario: &Scenario,
+    seed: Option<Arc<Seed>>,
     args: &PerformArgs,
 ) -> anyhow::Result<(Performed, Extras, Vec<Case>)> {
     anyhow::ensure!(
         scenario.drawn.is_none(),
         "a scenario that `simulate --shrink` wrote runs only in simulated time: add --simulate"
     );
-    let target = args.cluster.target(args.history.clone())?;
+    let target = match &args.endpoint {
+        Some(url) => Target::Shared {
+            cluster: Box::new(Connection::remote(Cluster::connect_to(url, None).await?)),
+            seed,
+            keeps_profile: scenario.profile == Lags::Instant && args.cluster.profile.is_empty(),
+        },
+        None => args.cluster.target(args.history.clone())?,
+    };
     let mut plan = Plan::new(scenario.clone(), target);
     plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);
     plan.app.regions = args.cluster.region_names();
+    plan.app.shows_service_output = args.verbose;
     plan.app.real_aws = args.real_aws;
     plan.app.capture_output = args.report.is_some();
-    let printer = printer(console, Some(&scenario.name), Steps::All);
+    let printer = printer(console, Some(scenario), Steps::All);
     let control = Control::new(&Interrupt::on_signals()?, printer);
     progress::follow(&control, !scenario.run.is_empty());
     let result = meridian_harness::run(&plan, &control).await?;
@@ -291,6 +321,7 @@ async fn live(
     for warning in result.warnings().filter(|_| result.exit.is_some()) {
         console.say(format!("warning: {warning}"));
     }
+    progress::print_repeated_probes(console, scenario, &result.outcome.steps);
     // The other steps were printed when they ended.
     for step in result
         .outcome
@@ -301,11 +332,18 @@ async fn live(
         print_step(console, step, Steps::All);
     }
     let history = match args.report {
-        Some(_) => result.history()?,
-        None => History {
+        Some(_) if args.endpoint.is_none() => result.history()?,
+        _ => History {
             regions: Vec::new(),
             seen: Vec::new(),
         },
+    };
+    let limits = match (&result.service, result.status()) {
+        (Some(_), Status::Failed | Status::NoCalls) => vec![Case {
+            name: "the service".into(),
+            failure: result.failure(),
+        }],
+        _ => result.limits.clone(),
     };
     let performed = Performed {
         outcome: result.outcome,
@@ -313,13 +351,15 @@ async fn live(
         key_names: result.keys.clone(),
         history,
     };
-    let has_application = !scenario.run.is_empty() || !scenario.limits.is_empty();
+    let has_application =
+        args.endpoint.is_none() && (result.exit.is_some() || !scenario.limits.is_empty());
     let extras = Extras {
         application: has_application.then_some(result.application),
+        service: result.service.map(|it| it.result),
         output: result.output,
         key_names: result.keys,
     };
-    Ok((performed, extras, result.limits))
+    Ok((performed, extras, limits))
 }
 
 /// Says how long a run in real time takes, and how to avoid the wait.

@@ -2,7 +2,7 @@
 
 use meridian_scenario::{ScenarioResult, StepRecord};
 
-use crate::console::{Console, bad, counted, good};
+use crate::console::{Console, bad, counted, good, without_repeats};
 use crate::verdict::{Checks, causes, timings};
 
 pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
@@ -22,7 +22,9 @@ pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
             "{kind}: injected {injected}, triggered {triggered}"
         ));
     }
-    console.say(checks.summary());
+    if !outcome.checked.is_empty() {
+        console.say(checks.summary());
+    }
     if let Some(digest) = outcome.digest.as_ref().filter(|_| verbose) {
         console.say(format!(
             "digest {digest} (identical runs have the same digest)"
@@ -51,6 +53,7 @@ pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
 /// The first reasons why a run failed. A repeated step can have very many.
 pub fn reasons(unmet: &[String]) -> String {
     const SHOWN: usize = 10;
+    let unmet = without_repeats(unmet.iter().cloned());
     let first = unmet[..unmet.len().min(SHOWN)].join("; ");
     match unmet.len().saturating_sub(SHOWN) {
         0 => first,

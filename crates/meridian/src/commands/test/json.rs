@@ -27,6 +27,7 @@ fn run(run: &Run) -> Value {
         "limits": result.limits,
         "steps": result.steps,
         "application": result.application,
+        "service": result.service_result(),
         "violation": result.outcome.violation,
     })
 }

@@ -23,6 +23,25 @@ pub fn append(file: &Path, runs: &[Run]) -> anyhow::Result<()> {
 fn text(runs: &[Run]) -> String {
     let command = markdown_code(runs.first().map_or("", |run| &run.command));
     let mut text = format!("### {command} with multi-Region keys\n\n");
+    for (run, service) in runs
+        .iter()
+        .filter_map(|it| Some((it, it.result.service_result()?)))
+    {
+        let causes = service
+            .causes
+            .iter()
+            .map(|it| format!("{}: {}", it.when, it.text));
+        text += &format!("What the service's users saw under {}:\n\n", run.name);
+        text.extend(
+            service
+                .summary
+                .iter()
+                .cloned()
+                .chain(causes)
+                .map(|it| format!("- {}\n", with_code(&it))),
+        );
+        text += "\n";
+    }
     text += "| Profile | Result | Requests that succeeded |\n|---|---|---|\n";
     for run in runs {
         let result = match run.result.failure() {

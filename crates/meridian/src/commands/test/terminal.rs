@@ -5,7 +5,8 @@ use meridian_analysis::{CauseSummary, RequestResult};
 use meridian_harness::Status;
 
 use crate::commands::test::run::Run;
-use crate::console::{Console, bad, bold, counted, dim, good};
+use crate::console::{Console, bad, bold, counted, dim, good, without_repeats};
+use crate::service_output;
 use crate::table::Table;
 use crate::verdict::{Checks, violated};
 
@@ -17,30 +18,48 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
     let (result, name) = (&run.result, conditions(run));
     let application = &result.application;
     let why = result.failure().unwrap_or_default();
+    let service = result.service_result();
+    let subject = service.map_or("your application", |_| "your service");
     console.say("");
     console.say(match result.status() {
-        Status::Survived => format!("{} under {name}", good("your application survives")),
+        Status::Survived => format!("{} under {name}", good(&format!("{subject} survives"))),
         Status::NoCalls => format!(
             "{} under {name}: the command {why}",
             bad("nothing was tested")
         ),
-        _ => format!("{} under {name}: it {why}", bad("your application fails")),
+        _ => format!(
+            "{} under {name}: it {why}",
+            bad(&format!("{subject} fails"))
+        ),
     });
+    if let Some(service) = service {
+        service_output::print(console, service, result.output.as_deref());
+    }
+    // A service that fails over has many failed requests, which its users do not see.
+    let shows_requests = service.is_none() || verbose;
     if result.no_calls_causes().is_empty() {
         let (answered, requests) = (application.answered, application.requests);
         let requests = counted(requests, "request");
-        console.say(format!("{answered} of {requests} succeeded"));
-    } else {
+        if shows_requests {
+            console.say(format!("{answered} of {requests} succeeded"));
+        }
+    } else if service.is_none_or(|it| it.failure.is_none()) {
         console
             .say("no request reached the cluster (--allow-no-calls permits that). What was seen:");
         for cause in result.no_calls_causes() {
             console.say(format!("  - {cause}"));
         }
     }
-    show_causes(console, &application.causes);
-    for it in result.expectations().filter(|it| it.failure.is_some()) {
-        let why = it.failure.as_deref().unwrap_or_default();
-        console.say(format!("  {} {}: {why}", bad("✗"), it.name));
+    if shows_requests {
+        show_causes(console, &application.causes);
+    }
+    let has_ended_early = service.is_some_and(|it| it.failure.is_some());
+    let failures = result
+        .expectations()
+        .filter(|_| !has_ended_early)
+        .filter_map(|it| Some(format!("{}: {}", it.name, it.failure.as_ref()?)));
+    for line in without_repeats(failures) {
+        console.say(format!("  {} {line}", bad("✗")));
     }
     for risk in &application.at_risk {
         let (region, made) = (&risk.region, counted(risk.of, "ciphertext"));
@@ -57,7 +76,11 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
         console.say(format!("  AWS advises against this: {}", it.seen));
         console.say(format!("      {}; {}", it.risk, it.instead));
     }
-    for fault in result.faults.iter().filter(|it| it.warning.is_none()) {
+    for fault in result
+        .faults
+        .iter()
+        .filter(|it| shows_requests && it.warning.is_none())
+    {
         let (fault, attempts) = (
             &fault.fault,
             counted(fault.counts.affected_attempts, "attempt"),
@@ -129,7 +152,10 @@ pub fn compare(console: Console, runs: &[Run]) {
         table.row([
             run.name.clone(),
             run.result.failure().unwrap_or_else(|| "survives".into()),
-            format!("{} of {}", application.answered, application.requests),
+            match run.result.service_result() {
+                Some(it) => format!("{} of {} probes", it.succeeded, it.probes),
+                None => format!("{} of {}", application.answered, application.requests),
+            },
         ]);
     }
     console.table(&table);

@@ -1,0 +1,180 @@
+//! What the users of a service saw: its probes, its failovers, and whether its data stays readable.
+
+mod chart;
+mod ciphertexts;
+mod observations;
+mod outage;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use serde::Serialize;
+
+pub use chart::Chart;
+pub use ciphertexts::Ciphertexts;
+pub use observations::{FaultSpan, KeyStates, Observations, ProbeSample, ServiceRequest};
+pub use outage::Outage;
+pub use text::most_common;
+use text::seconds;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct ServiceResult {
+    /// How the service died or did not get ready, as a predicate.
+    pub failure: Option<String>,
+    pub probes: usize,
+    pub succeeded: usize,
+    pub outages: Vec<Outage>,
+    pub ciphertexts: Ciphertexts,
+    /// The result in a few sentences, with which every output begins.
+    pub summary: Vec<String>,
+    /// Why probes failed or ciphertexts are unreadable. Outages with the same cause share an entry.
+    pub causes: Vec<ServiceCause>,
+    pub chart: Chart,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct ServiceCause {
+    pub when: String,
+    pub text: String,
+}
+
+impl ServiceResult {
+    pub fn of(seen: &Observations, failure: Option<String>) -> ServiceResult {
+        let mut result = ServiceResult {
+            failure,
+            probes: seen.probes.len(),
+            succeeded: seen.probes.iter().filter(|it| it.error.is_none()).count(),
+            outages: seen
+                .faults
+                .iter()
+                .filter_map(|it| Outage::of(it, seen))
+                .collect(),
+            ciphertexts: Ciphertexts::of(seen),
+            summary: Vec::new(),
+            causes: Vec::new(),
+            chart: Chart::of(seen),
+        };
+        if result.failure.is_some() {
+            // The end of the service has cut this outage short, and is its cause.
+            result.outages.retain(|it| it.to_ms < seen.end_ms);
+        }
+        result.summary = [
+            result.probes_text(),
+            result.failover_text(),
+            result.failback_text(),
+            result.ciphertexts_text(),
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
+        result.causes = result.find_causes(seen);
+        result
+    }
+
+    /// The outages that the service had to deal with.
+    pub fn affecting(&self) -> impl Iterator<Item = &Outage> + Clone {
+        self.outages.iter().filter(|it| it.affected)
+    }
+
+    pub fn probes_text(&self) -> Option<String> {
+        // Rounded down, so that 100% means all.
+        let percent = (self.succeeded * 1000).checked_div(self.probes)? as f64 / 10.0;
+        Some(format!(
+            "{} of {} probes succeeded ({percent}%)",
+            self.succeeded, self.probes
+        ))
+    }
+
+    fn failover_text(&self) -> Option<String> {
+        self.outages.first()?;
+        let (times, of) = (
+            self.affecting().filter_map(|it| it.failover_ms),
+            self.affecting().count(),
+        );
+        Some(match of {
+            0 => "no outage hit a region that the service was using".into(),
+            _ => format!(
+                "failed over in {} of {of} outages that affected it{}",
+                times.clone().count(),
+                at_most(times)
+            ),
+        })
+    }
+
+    fn failback_text(&self) -> Option<String> {
+        let of = self
+            .affecting()
+            .filter(|it| it.failover_ms.is_some())
+            .count();
+        let times = self.affecting().filter_map(|it| it.failback_ms);
+        (of > 0).then(|| {
+            format!(
+                "failed back after {} of {of} failovers{}",
+                times.clone().count(),
+                at_most(times)
+            )
+        })
+    }
+
+    pub fn ciphertexts_text(&self) -> Option<String> {
+        let Ciphertexts {
+            encrypted,
+            decryptable,
+            ..
+        } = self.ciphertexts;
+        (encrypted > 0).then(|| format!("{decryptable} of {encrypted} ciphertexts from the outages can be decrypted in their key's other regions"))
+    }
+
+    fn find_causes(&self, seen: &Observations) -> Vec<ServiceCause> {
+        let mut causes: Vec<ServiceCause> = Vec::new();
+        let mut add =
+            |when: String, text: String| match causes.iter_mut().find(|it| it.text == text) {
+                Some(known) if known.when.contains(&when) => {}
+                Some(known) => known.when += &format!(", {when}"),
+                None => causes.push(ServiceCause { when, text }),
+            };
+        for outage in &self.outages {
+            if let Some(cause) = &outage.cause {
+                add(outage.title(), cause.clone());
+            }
+        }
+        let outages = || seen.faults.iter().filter(|it| it.region.is_some());
+        let is_outside = |began_ms, ended_ms| {
+            outages().all(|it| ended_ms < it.injected_ms || began_ms >= it.to_ms)
+        };
+        let probes = seen
+            .probes
+            .iter()
+            .filter(|it| is_outside(it.began_ms, it.ended_ms));
+        let errors: Vec<_> = probes.filter_map(|it| it.error.as_ref()).collect();
+        let requests = seen
+            .requests
+            .iter()
+            .filter(|it| is_outside(it.began_ms, it.ended_ms));
+        let failed_request = most_common(requests.filter_map(ServiceRequest::failure));
+        match (most_common(&errors), failed_request) {
+            (Some(error), request) => {
+                let more = request
+                    .map(|it| format!(" In that time, {it}"))
+                    .unwrap_or_default();
+                add(
+                    "outside the outages".into(),
+                    format!("{} of the probes failed: {error}.{more}", errors.len()),
+                );
+            }
+            (None, Some(request)) if self.probes == 0 => add("while it started".into(), request),
+            (None, _) => {}
+        }
+        for problem in &self.ciphertexts.problems {
+            add("ciphertexts".into(), problem.clone());
+        }
+        causes
+    }
+}
+
+fn at_most(times: impl Iterator<Item = i64>) -> String {
+    times
+        .max()
+        .map(|it| format!(", in at most {}", seconds(it)))
+        .unwrap_or_default()
+}

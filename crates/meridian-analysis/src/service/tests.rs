@@ -1,0 +1,102 @@
+use meridian_kms::Operation;
+
+use super::*;
+
+/// One letter for each second, in which the service gets one probe. `us` is down from 2 s to 8 s.
+fn outage(letters: &str) -> Outage {
+    let mut seen = Observations {
+        probe_timeout_ms: 5_000,
+        end_ms: 10_000,
+        faults: vec![FaultSpan {
+            step: "down".into(),
+            fault: "errors".into(),
+            region: Some("us".into()),
+            injected_ms: 2_000,
+            from_ms: 2_000,
+            to_ms: 8_000,
+        }],
+        ..Observations::default()
+    };
+    for (began_ms, letter) in (0..).step_by(1_000).zip(letters.chars()) {
+        let (requests, succeeds, took_ms): (&[(&str, bool)], bool, i64) = match letter {
+            'u' => (&[("us", true)], true, 100),
+            'e' => (&[("eu", true)], true, 100),
+            'f' => (&[("us", false), ("eu", true)], true, 200),
+            'l' => (&[("us", false), ("us", false), ("eu", true)], false, 5_000),
+            'x' => (&[("us", false)], false, 100),
+            'b' => (&[("us", false), ("eu", false)], false, 100),
+            's' => (&[("us", false)], true, 100),
+            'r' => (&[("us", false)], true, 8_100 - began_ms),
+            'h' => (&[("us", false)], false, 60_000),
+            _ => (&[], false, 5_000),
+        };
+        let ended_ms = began_ms + took_ms;
+        seen.probes.push(ProbeSample {
+            probe: 0,
+            began_ms,
+            ended_ms,
+            error: (!succeeds).then(|| "status 500".into()),
+        });
+        seen.requests
+            .extend(requests.iter().map(|(region, succeeds)| ServiceRequest {
+                began_ms,
+                ended_ms: if letter == 'h' {
+                    ended_ms
+                } else {
+                    began_ms + 100
+                },
+                region: (*region).into(),
+                operation: Operation::Encrypt,
+                key: None,
+                key_name: None,
+                error: (!succeeds).then(|| ("Code".into(), "why".into())),
+            }));
+    }
+    ServiceResult::of(&seen, None).outages.remove(0)
+}
+
+#[test]
+fn an_outage_has_its_times_and_its_cause() {
+    for (letters, failover, failback, cause) in [
+        ("uuffffffuu", "0.2 s", "0.1 s", None),
+        ("uufeeeeeeu", "0.2 s", "1.1 s", None),
+        ("uufeeeeeee", "0.2 s", "not within 2.0 s", None),
+        ("eeeeeeeeee", "region not in use", "", None),
+        ("uuxxeeeeuu", "2.1 s", "0.1 s", Some("Probes failed until")),
+        ("uuxxxxxxuu", "never", "", Some("No failover")),
+        // Its retries outlast the outage.
+        ("uuxxxrrruu", "never", "", Some("No failover")),
+        // It alternates between the regions.
+        (
+            "uuxexexeuu",
+            "unreliable",
+            "",
+            Some("Another region served"),
+        ),
+        (
+            "uubbbbbbuu",
+            "never",
+            "",
+            Some("Encrypt in eu failed with Code: why"),
+        ),
+        (
+            "uussssssuu",
+            "never",
+            "",
+            Some("The probes succeeded although"),
+        ),
+        ("uulllllluu", "never", "", Some("Slow failover")),
+        ("uuhhhhhhuu", "never", "", Some("No timeout")),
+        ("uh........", "never", "", Some("No timeout")),
+        ("uu........", "never", "", Some("No KMS request")),
+    ] {
+        let it = outage(letters);
+        assert_eq!(
+            (&*it.failover, &*it.failback),
+            (failover, failback),
+            "{letters}"
+        );
+        let start = it.cause.as_ref().map(|it| &it[..cause.map_or(0, str::len)]);
+        assert_eq!(start, cause, "{letters}");
+    }
+}

@@ -1,0 +1,106 @@
+// What the users of a service saw, with its probes, its requests and the faults on one time axis.
+
+import { element, styled, table } from "#page/dom.js";
+import { inline } from "#page/prose.js";
+import { axis, ticks } from "#page/time.js";
+import { duration } from "#page/words.js";
+
+/**
+ * @typedef {{ at_ms: number, succeeded: number, failed: number, slowest_ms: number }} Bucket
+ * @typedef {{ fault: string, region: string | null, from_ms: number, to_ms: number }} FaultSpan
+ * @typedef {{ to_ms: number, bucket_ms: number, faults: FaultSpan[], probes: Bucket[],
+ *   requests: Record<string, Bucket[]> }} Chart
+ * @typedef {{ region: string, symptom: string, from_ms: number, probes: number, succeeded: number,
+ *   served_by: string[], failover: string, failback: string }} Outage
+ * @typedef {{ summary: string[], causes: { when: string, text: string }[], outages: Outage[],
+ *   chart: Chart }} Service
+ */
+
+/**
+ * @param {Service} service
+ * @param {Element[]} failures The objectives and steps that were not met.
+ * @returns {Element}
+ */
+export function serviceSection({ summary, causes, outages, chart }, failures) {
+  const sentences = summary.map((it) => element("li", {}, it));
+  return element(
+    "div",
+    { class: "service" },
+    element("ul", {}, sentences),
+    causes.map((it) => element("p", {}, element("strong", {}, `${it.when}: `), inline(it.text))),
+    failures,
+    chart.probes.length > 0 && timeChart(chart),
+    outages.length > 0 && outageTable(outages),
+  );
+}
+
+/**
+ * @param {string} label
+ * @param {Element[]} items
+ * @param {string} [kind]
+ * @returns {Element[]}
+ */
+function lane(label, items, kind = "") {
+  return [element("span", {}, label), element("div", { class: `service-lane ${kind}` }, items)];
+}
+
+/**
+ * @param {Chart} chart
+ * @returns {Element[]}
+ */
+function timeChart({ to_ms, bucket_ms, faults, probes, requests }) {
+  const time = axis(0, to_ms + bucket_ms);
+  const slowest = Math.max(1, ...probes.map((it) => it.slowest_ms));
+  /** @type {(bucket: Bucket, height: number) => Element} */
+  const bar = ({ at_ms, succeeded, failed, slowest_ms }, height) => {
+    const title = `${duration(at_ms)}: ${succeeded} succeeded, ${failed} failed, slowest ${duration(slowest_ms)}`;
+    return styled(element("i", { class: "service-bucket", title }), {
+      ...time.place({ from_ms: at_ms, to_ms: at_ms + bucket_ms }),
+      "--height": height,
+      "--failed": failed / (succeeded + failed),
+    });
+  };
+  /** @type {(label: string, own: FaultSpan[]) => Element[]} */
+  const faultLane = (label, own) => {
+    const spans = own.map((it) =>
+      styled(element("span", { class: "service-fault", title: it.fault }, it.fault), time.place(it)),
+    );
+    return spans.length > 0 ? lane(label, spans) : [];
+  };
+  const regions = new Set([...faults.flatMap((it) => it.region ?? []), ...Object.keys(requests)]);
+  const others = new Set(faults.filter((it) => !it.region).map((it) => it.fault));
+  const times = ticks(time).map(({ ms, words }) =>
+    styled(element("span", {}, words), time.place({ from_ms: ms, to_ms: ms })),
+  );
+  const lanes = [
+    lane("Probes", probes.map((it) => bar(it, it.slowest_ms / slowest)), "tall"),
+    [...regions].map((region) => [
+      faultLane(`${region} outages`, faults.filter((it) => it.region === region)),
+      lane(`${region} requests`, (requests[region] ?? []).map((it) => bar(it, 0.5))),
+    ]),
+    [...others].map((fault) => faultLane("Fault", faults.filter((it) => it.fault === fault))),
+    lane("Since it was ready", times, "times"),
+  ];
+  const label = "Probes, KMS requests and faults over time";
+  const legend = `Blue succeeded, and red failed. A taller probe took longer, up to ${duration(slowest)}.`;
+  return [
+    element("div", { "class": "service-chart", "role": "img", "aria-label": label }, lanes),
+    element("small", { class: "soft" }, legend),
+  ];
+}
+
+/**
+ * @param {Outage[]} outages
+ * @returns {Element}
+ */
+function outageTable(outages) {
+  const rows = outages.map((it) => [
+    `${it.region} (${it.symptom})`,
+    duration(it.from_ms),
+    `${it.succeeded} of ${it.probes}`,
+    it.served_by.join(", "),
+    it.failover,
+    it.failback,
+  ]);
+  return table(["Outage", "Started", "Probes succeeded", "Served by", "Failover", "Failback"], rows);
+}

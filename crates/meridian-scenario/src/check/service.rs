@@ -1,0 +1,97 @@
+//! A scenario's service, its probes, and the objectives that need them.
+
+use super::{Check, command};
+use crate::action::{Action, Probe};
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
+use crate::limit::LimitKind;
+use crate::service::Service;
+use crate::step::Trigger;
+
+/// Each holds a connection or a process.
+const CONCURRENT_PROBES_MAX: i64 = 500;
+const INTERVAL_MIN_MS: i64 = 10;
+
+impl Check<'_> {
+    pub(super) fn service(&mut self) {
+        let scenario = self.scenario;
+        for (index, limit) in scenario.limits.iter().enumerate() {
+            let at = ["limits", &index.to_string()];
+            if limit.what.needs_service() && scenario.service.is_none() {
+                self.wrong(&at, format!("`{limit}` requires `service`"));
+            } else if matches!(limit.what, LimitKind::SucceededAcrossRegions(_)) {
+                self.needs_version_4(&at, "across regions");
+            }
+        }
+        for (index, step) in scenario.timeline.iter().enumerate() {
+            let index = index.to_string();
+            if scenario.service.is_some() && matches!(step.trigger, Trigger::Before(_)) {
+                self.wrong(
+                    &["timeline", &index, "before"],
+                    "`before` cannot be used with `service`; use `at`",
+                );
+            }
+            if let Action::Probe(it) = &step.action
+                && matches!(&it.probe, Probe::Http { headers, .. } if !headers.is_empty())
+            {
+                self.needs_version_4(&["timeline", &index, "probe"], "headers");
+            }
+        }
+        let Some(service) = &scenario.service else {
+            return;
+        };
+        self.needs_version_4(&["service"], "service");
+        if !scenario.run.is_empty() || scenario.names_tests() || scenario.drawn.is_some() {
+            self.wrong(
+                &["service"],
+                "`service` cannot be used with `run`, `tests`, `test_faults` or `drawn`",
+            );
+        }
+        if !service.command.is_empty() {
+            self.unless_ok(&["service", "command"], command(&service.command));
+        }
+        self.probes(service);
+    }
+
+    fn probes(&mut self, service: &Service) {
+        if service.probes.is_empty() {
+            self.wrong(&["service", "probes"], "a service needs at least one probe");
+        }
+        for (index, probe) in service.probes.iter().enumerate() {
+            let checked = match probe {
+                Probe::Command(words) => command(words),
+                Probe::Http { url, .. } if url.starts_with("http://") => Ok(()),
+                Probe::Http { url, .. } => Err(format!(
+                    "{url:?} is not a URL such as http://127.0.0.1:8000/orders; for HTTPS or gRPC, probe with a command"
+                )),
+            };
+            self.unless_ok(&["service", "probes", &index.to_string()], checked);
+        }
+        if service.timeout.ms() == 0 {
+            self.wrong(
+                &["service", "timeout"],
+                "the timeout of probes must be greater than zero",
+            );
+        }
+        if service.every.ms() < INTERVAL_MIN_MS {
+            let what = format!("the interval of probes must be at least {INTERVAL_MIN_MS}ms");
+            return self.wrong(&["service", "every"], what);
+        }
+        let each = (service.timeout.ms() / service.every.ms()).max(1);
+        let concurrent = each.saturating_mul(service.probes.len().try_into().unwrap_or(i64::MAX));
+        if concurrent > CONCURRENT_PROBES_MAX {
+            let what = format!(
+                "{concurrent} probes could run at once, more than the limit of {CONCURRENT_PROBES_MAX}; use a longer interval or a shorter timeout"
+            );
+            self.wrong(&["service", "every"], what);
+        }
+    }
+
+    fn needs_version_4(&mut self, at: &[&str], what: &str) {
+        if self.scenario.version < VERSION_WITH_SHARED_KEYS {
+            self.wrong(
+                at,
+                format!("`{what}` needs version {VERSION_WITH_SHARED_KEYS}"),
+            );
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! Writes the scenario of `meridian test --failover`.
+
+use meridian_escape::yaml;
+use meridian_kms::MaterialState;
+use meridian_proto::v1::KeySetState;
+use serde_json::{Value, json};
+
+use crate::action::{Method, Probe};
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
+use crate::limit::Limit;
+use crate::service::Service;
+use crate::span::Span;
+use crate::writing::flow;
+
+/// Above the numbers that people give their key material.
+const NEW_MATERIAL: u64 = 1_000_000;
+/// The traffic before the first outage.
+const WARM_UP: Span = Span::of_ms(2_000);
+/// Enough for a change to reach every region under `aws-worst`.
+const REPLICATION_TIMEOUT: Span = Span::of_ms(900_000);
+
+#[derive(Clone)]
+pub struct FailoverScenario {
+    pub service: Option<Service>,
+    pub profile: &'static str,
+    pub cluster_regions: Vec<String>,
+    /// The regions that fail, in their order. The last is the one that the service prefers.
+    pub failing_regions: Vec<String>,
+    /// The primary key that rotates during the first outage.
+    pub rotating_key: Option<KeySetState>,
+    pub limits: Vec<Limit>,
+    pub outage: Span,
+    /// The time after each outage.
+    pub pause: Span,
+}
+
+impl FailoverScenario {
+    pub fn text(&self) -> String {
+        let time_limit = Span::of_ms(
+            self.duration()
+                .ms()
+                .saturating_add(REPLICATION_TIMEOUT.ms()),
+        );
+        let mut lines = vec![
+            format!("version: {VERSION_WITH_SHARED_KEYS}"),
+            "name: failover".to_owned(),
+            "about: Each region of the service's keys fails in turn, and comes back.".to_owned(),
+            format!(
+                "topology: {}",
+                flow(&json!({"regions": self.cluster_regions}))
+            ),
+            format!("profile: {}", self.profile),
+            format!("time_limit: {time_limit}"),
+        ];
+        lines.extend(self.service.iter().flat_map(service_lines));
+        lines.extend((!self.limits.is_empty()).then(|| "limits:".to_owned()));
+        lines.extend(self.limits.iter().map(|it| format!("  - {it}")));
+        lines.push("timeline:".to_owned());
+        lines.extend(self.steps().iter().map(|it| format!("  - {{{it}}}")));
+        lines.join("\n") + "\n"
+    }
+
+    /// Without the time that a rotation may add.
+    pub fn duration(&self) -> Span {
+        let each = self.outage.ms() + self.pause.ms();
+        Span::of_ms(
+            self.outages()
+                .iter()
+                .fold(WARM_UP.ms(), |sum, _| sum.saturating_add(each)),
+        )
+    }
+
+    /// The name, the fault and the description of each. The regions take turns, so that a service that
+    /// stays where it has failed over to meets every outage.
+    fn outages(&self) -> Vec<(String, String, String)> {
+        let mut outages = Vec::new();
+        if let (Some(_), Some(region)) = (&self.rotating_key, self.failing_regions.last()) {
+            outages.push((
+                format!("{region}-crash-in-rotation"),
+                format!("crash {region}"),
+                format!("{region} crashes in the middle of a rotation"),
+            ));
+        }
+        for (name, effect, code, words) in [
+            ("errors", "refuse", " ServiceUnavailable", "returns errors"),
+            ("closed", "disconnect", "", "closes every connection"),
+            ("silence", "hang", "", "stops responding"),
+        ] {
+            outages.extend(self.failing_regions.iter().map(|region| {
+                (
+                    format!("{region}-{name}"),
+                    format!("{effect} {region}{code}"),
+                    format!("{region} {words}"),
+                )
+            }));
+        }
+        outages
+    }
+
+    fn steps(&self) -> Vec<String> {
+        let mut steps = Vec::new();
+        if self.service.is_some() {
+            steps.push(format!("step: outages, at: {WARM_UP}, say: Outages"));
+        }
+        steps.extend(self.rotating_key.iter().flat_map(rotation_steps));
+        let (mut trigger, outage) = (String::new(), self.outage);
+        for (name, fault, words) in self.outages() {
+            steps.push(
+                format!(
+                    "step: {name}, {trigger}\n     fault: {fault}, for: {outage}, say: {words}"
+                )
+                .replace(" \n", "\n"),
+            );
+            trigger = format!("after_end_of: {name}, delay: {}, ", self.pause);
+        }
+        steps.push(format!("step: end, {trigger}say: Every region is back"));
+        steps.extend(self.rotating_key.iter().map(|key| {
+            format!(
+                "step: rotated, holds: {{key: {}, converged: true}}, within: {REPLICATION_TIMEOUT}",
+                key.key_id
+            )
+        }));
+        steps
+    }
+}
+
+fn service_lines(service: &Service) -> Vec<String> {
+    let mut lines = vec!["service:".to_owned()];
+    let command: Vec<String> = service.command.iter().map(|it| yaml(it)).collect();
+    lines.push(format!("  command: [{}]", command.join(", ")));
+    lines.push("  probes:".to_owned());
+    lines.extend(
+        service
+            .probes
+            .iter()
+            .map(|it| format!("    - {}", flow(&probe_value(it)))),
+    );
+    let times = [
+        ("every", service.every),
+        ("timeout", service.timeout),
+        ("ready_within", service.ready_within),
+    ];
+    lines.extend(times.map(|(field, time)| format!("  {field}: {time}")));
+    lines
+}
+
+fn probe_value(probe: &Probe) -> Value {
+    match probe {
+        Probe::Command(words) => json!({"command": words}),
+        Probe::Http {
+            url,
+            method,
+            body,
+            headers,
+            status,
+        } => json!({"http": {
+            "url": url,
+            "method": (*method == Method::Post).then_some("POST"),
+            "body": (!body.is_empty()).then_some(body),
+            "headers": (!headers.is_empty()).then_some(headers),
+            "status": status,
+        }}),
+    }
+}
+
+/// Ends with RotateKeyOnDemand. Imported key material that is ready for it needs no new import.
+fn rotation_steps(state: &KeySetState) -> Vec<String> {
+    let (key, primary) = (&state.key_id, &state.primary_region);
+    let import = |region: &str, import_type: &str| {
+        format!(
+            "step: import-{region}, region: {region}, call: {{import: {{key: {key}, material: {NEW_MATERIAL}, as: {import_type}}}}}"
+        )
+    };
+    let wait = |region: &str, more: &str| {
+        format!(
+            "step: wait-{region}, holds: {{key: {key}, in: [{region}], material: {NEW_MATERIAL}{more}}}, within: {REPLICATION_TIMEOUT}"
+        )
+    };
+    let ready = MaterialState::PendingRotation.name();
+    let mut steps = Vec::new();
+    if state
+        .materials
+        .iter()
+        .all(|it| it.import_state.is_some() && it.key_material_state != ready)
+    {
+        steps.push(import(primary, "new"));
+        for replica in state.members.iter().filter(|it| it.region != *primary) {
+            steps.extend([
+                wait(&replica.region, ""),
+                import(&replica.region, "existing"),
+            ]);
+        }
+        steps.push(wait(primary, &format!(", material_state: {ready}")));
+    }
+    steps.push(format!(
+        "step: rotate, region: {primary}, call: {{rotate: {{key: {key}}}}}"
+    ));
+    steps
+}

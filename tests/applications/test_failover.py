@@ -39,7 +39,7 @@ def test_the_example_survives_every_outage_and_a_rotation(service):
     assert {it["symptom"] for it in primary} == EVERY_SYMPTOM
     assert all(it["served_by"] == ["eu-west-1"] and it["failback_ms"] is not None for it in primary)
     events = json.loads((service.directory / "report/failover/report.json").read_text())["events"]
-    crash = next(at for at, it in enumerate(events) if "crash-in-rotation" in json.dumps(it))
+    crash = next(at for at, it in enumerate(events) if "us-east-1-crash" in json.dumps(it))
     before, after = (
         [it["key"] for it in part if it["type"] == "saw" and it["region"] == 0][-1]
         for part in (events[:crash], events)
@@ -74,7 +74,6 @@ def test_the_example_survives_every_outage_and_a_rotation(service):
 def test_a_broken_variant_fails_with_its_cause(service, edit, cause, symptoms):
     service.edit(*edit)
     run = rehearse(service, *QUICK, code=4)
-    print(run["printed"])
     failed = [it for it in run["service"]["outages"] if it["cause"]]
     assert {(it["region"], it["symptom"]) for it in failed} == {
         ("us-east-1", it) for it in symptoms
@@ -113,6 +112,15 @@ def test_a_key_that_cannot_rotate_is_not_blamed_on_the_service(service):
     service.edit("keys.yaml", "    materials", f"    policy: {policy}\n    materials")
     printed = rehearse(service, *QUICK, code=0)["printed"]
     assert re.search("no outage falls in a rotation: RotateKeyOnDemand .*AccessDenied", printed)
+
+
+@pytest.mark.slow
+def test_a_probe_that_hides_errors_tests_nothing(service):
+    service.edit("server.py", "HTTPStatus.SERVICE_UNAVAILABLE", "HTTPStatus.OK")
+    flags = ("--failover", "--seed-file=keys.yaml", "--probe", service.url, *QUICK)
+    assert "every probe succeeded while all regions were down" in service.meridian(
+        "test", *flags, "--", *COMMAND, code=2
+    )
 
 
 def test_a_probe_that_needs_no_key_tests_nothing(service):

@@ -70,6 +70,16 @@ def test_a_failover_meets_the_objectives_of_the_service_but_not_those_of_each_re
     look("service_report", REPORT_DIR=str(service.directory / "report/outage"))
 
 
+@pytest.mark.slow
+def test_what_was_not_tested_is_named(service):
+    service.edit("keys.yaml", "[eu-west-1]", "[eu-west-1, ap-southeast-2]")
+    service.edit("server.py", 'kms.call("decrypt", CiphertextBlob=orders[0])["Plaintext"]', 'b""')
+    service.write_scenario([OUTAGE])
+    warnings = "\n".join(service.test("--scenario=s.yaml", code=0)["warnings"])
+    assert "ap-southeast-2, which served no request" in warnings
+    assert "permission to decrypt in eu-west-1" in warnings
+
+
 def test_the_scenarios_own_requests_do_not_count_as_a_failover(service):
     service.edit(*NO_FAILOVER)
     own = {"region": "eu-west-1", "call": {"encrypt": {"key": "orders", "as": "c"}}}
@@ -144,8 +154,13 @@ def test_a_service_that_runs_elsewhere_is_rehearsed_on_its_own_cluster(service, 
 
 
 def test_ctrl_c_removes_only_the_scenarios_faults_and_profile(service, running):
-    timeline = [OUTAGE | {"for": "1h"}, {"at": "9m", "say": "late"}]
-    scenario = {"version": 1, "name": "long", "profile": "aws-worst", "timeline": timeline}
+    timeline = [
+        {"heal": "all"},
+        {"profile": "aws-worst"},
+        OUTAGE | {"for": "1h"},
+        {"at": "9m", "say": "late"},
+    ]
+    scenario = {"version": 1, "name": "long", "timeline": timeline}
     (service.directory / "s.yaml").write_text(json.dumps(scenario))
     run = ("scenario", "run", "s.yaml", "--endpoint", running.endpoint)
     with (

@@ -7,6 +7,7 @@ mod outage;
 #[cfg(test)]
 mod tests;
 mod text;
+mod warnings;
 
 use serde::Serialize;
 
@@ -15,7 +16,7 @@ pub use ciphertexts::Ciphertexts;
 pub use observations::{FaultSpan, KeyStates, Observations, ProbeSample, ServiceRequest};
 pub use outage::Outage;
 pub use text::most_common;
-use text::seconds;
+pub use text::seconds;
 
 #[derive(Clone, Debug, Serialize)]
 pub struct ServiceResult {
@@ -29,6 +30,9 @@ pub struct ServiceResult {
     pub summary: Vec<String>,
     /// Why probes failed or ciphertexts are unreadable. Outages with the same cause share an entry.
     pub causes: Vec<ServiceCause>,
+    pub warnings: Vec<String>,
+    /// Requests that no probe has caused hide when the users are back in a region.
+    pub has_background_requests: bool,
     pub chart: Chart,
 }
 
@@ -52,11 +56,15 @@ impl ServiceResult {
             ciphertexts: Ciphertexts::of(seen),
             summary: Vec::new(),
             causes: Vec::new(),
+            warnings: Vec::new(),
+            has_background_requests: seen.has_background_requests(),
             chart: Chart::of(seen),
         };
         if result.failure.is_some() {
             // The end of the service has cut this outage short, and is its cause.
             result.outages.retain(|it| it.to_ms < seen.end_ms);
+        } else {
+            result.warnings = warnings::warnings(seen, &result.outages);
         }
         result.summary = [
             result.probes_text(),

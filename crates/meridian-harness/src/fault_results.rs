@@ -138,6 +138,8 @@ impl FaultEvidence<'_> {
         let is_service_outage = self.plan.scenario.service.is_some()
             && matches!(&step.action, Action::Fault { fault, .. } if outage_of(fault).is_some());
         let problem = match (began, counts.affected_requests, missing_key) {
+            // Its step, or the end of the service, is the failure.
+            (false, ..) if self.plan.scenario.service.is_some() => None,
             (false, ..) => Some(match &step.trigger {
                 Trigger::Before(call) => {
                     format!("never started: the application made no call {call}")

@@ -118,6 +118,9 @@ fn service_failure(limit: &LimitKind, service: &ServiceResult) -> Option<String>
         LimitKind::FailsBackWithin(_) if failovers.clone().next().is_none() => {
             not_measured("the service never failed over")
         }
+        LimitKind::FailsBackWithin(_) if service.has_background_requests => {
+            not_measured("keys were also used between the probes")
+        }
         LimitKind::FailsBackWithin(most) => {
             let outage = failovers.find(|it| exceeds(it.failback_ms, most))?;
             Some(format!(

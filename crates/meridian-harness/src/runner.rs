@@ -133,6 +133,7 @@ impl Runner<'_> {
             );
         }
         let mut faults = self.faults.lock().await;
+        faults.keeps_foreign_faults = self.earlier_profile.is_some();
         faults.add_cluster(cluster.clone()).await?;
         drop(faults);
         let directory = tempfile::tempdir().context("creating a temporary directory")?;

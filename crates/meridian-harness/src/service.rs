@@ -58,7 +58,7 @@ pub(crate) async fn observe(
         format!("the times and the ciphertexts are based on only some KMS requests: {why}")
     });
     ServiceRun {
-        warnings: gap.into_iter().chain(untested_symptoms(&result)).collect(),
+        warnings: gap.into_iter().chain(result.warnings.clone()).collect(),
         result,
         observations,
     }
@@ -91,16 +91,4 @@ fn fault_spans(scenario: &Scenario, steps: &[StepRecord], end_ms: i64) -> Vec<Fa
         })
     };
     steps.iter().filter_map(span).collect()
-}
-
-/// An outage of a standby region is expected to go unnoticed, but not every outage of a kind.
-fn untested_symptoms(result: &ServiceResult) -> impl Iterator<Item = String> {
-    let mut tested: BTreeMap<&str, bool> = BTreeMap::new();
-    for outage in result.outages.iter().filter(|_| result.failure.is_none()) {
-        *tested.entry(&outage.symptom).or_default() |= outage.affected;
-    }
-    let untested = tested.into_iter().filter(|it| !it.1);
-    untested.map(|(symptom, _)| {
-        format!("not tested: {symptom}, since the service was not using the region at the time")
-    })
 }

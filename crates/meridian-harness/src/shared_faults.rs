@@ -16,6 +16,8 @@ use crate::connection::Connection;
 pub(crate) struct SharedFaults {
     /// The first is the cluster that the application gets by default.
     clusters: Vec<Connection>,
+    /// Others use the cluster too, so `heal: all` ends only the faults of this run.
+    pub keeps_foreign_faults: bool,
     profile: Option<Profile>,
     /// Each with the time at which it began.
     faults: Vec<(Fault, Instant)>,
@@ -76,6 +78,15 @@ impl SharedFaults {
     }
 
     pub async fn heal(&mut self, heal: &Heal) -> anyhow::Result<()> {
+        if self.keeps_foreign_faults && *heal == Heal::All {
+            for (Fault { id, .. }, _) in std::mem::take(&mut self.faults) {
+                self.clusters[0]
+                    .client
+                    .remove_fault(RemoveFaultRequest { id })
+                    .await?;
+            }
+            return self.set_profile(Profile::Instant).await;
+        }
         match heal {
             Heal::All => (self.profile, self.faults) = (None, Vec::new()),
             Heal::One(id) => self.faults.retain(|(fault, _)| fault.id != *id),

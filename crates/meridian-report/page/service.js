@@ -11,7 +11,7 @@ import { duration } from "#page/words.js";
  * @typedef {{ to_ms: number, bucket_ms: number, faults: FaultSpan[], probes: Bucket[],
  *   requests: Record<string, Bucket[]> }} Chart
  * @typedef {{ region: string, symptom: string, from_ms: number, probes: number, succeeded: number,
- *   served_by: string[], failover: string, failback: string }} Outage
+ *   slowest_probe_ms: number, served_by: string[], failover: string, failback: string }} Outage
  * @typedef {{ summary: string[], causes: { when: string, text: string }[], outages: Outage[],
  *   chart: Chart }} Service
  */
@@ -98,9 +98,11 @@ function outageTable(outages) {
     `${it.region} (${it.symptom})`,
     duration(it.from_ms),
     `${it.succeeded} of ${it.probes}`,
+    duration(it.slowest_probe_ms),
     it.served_by.join(", "),
     it.failover,
     it.failback,
   ]);
-  return table(["Outage", "Started", "Probes succeeded", "Served by", "Failover", "Failback"], rows);
+  const headings = ["Outage", "Started", "Probes", "Slowest", "Served by", "Failover", "Failback"];
+  return table(headings, rows);
 }

@@ -74,11 +74,15 @@ impl FailoverScenario {
     /// stays where it has failed over to meets every outage.
     fn outages(&self) -> Vec<(String, String, String)> {
         let mut outages = Vec::new();
-        if let (Some(_), Some(region)) = (&self.rotating_key, self.failing_regions.last()) {
+        if let Some(region) = self.failing_regions.last() {
+            let when = self
+                .rotating_key
+                .as_ref()
+                .map_or("", |_| " in the middle of a rotation");
             outages.push((
-                format!("{region}-crash-in-rotation"),
+                format!("{region}-crash"),
                 format!("crash {region}"),
-                format!("{region} crashes in the middle of a rotation"),
+                format!("{region} crashes{when}"),
             ));
         }
         for (name, effect, code, words) in [

@@ -1,6 +1,6 @@
 //! Prints what the users of a service saw.
 
-use meridian_analysis::service::ServiceResult;
+use meridian_analysis::service::{ServiceResult, seconds};
 use meridian_escape::terminal;
 
 use crate::console::{Console, bad, dim};
@@ -15,11 +15,12 @@ pub fn print(console: Console, service: &ServiceResult, output: Option<&str>) {
         .iter()
         .for_each(|it| console.say(format!("  {it}")));
     if !service.outages.is_empty() {
-        let mut table = Table::new(["OUTAGE", "PROBES", "FAILOVER", "FAILBACK"]);
+        let mut table = Table::new(["OUTAGE", "PROBES", "SLOWEST", "FAILOVER", "FAILBACK"]);
         for it in &service.outages {
             table.row([
                 it.title(),
                 format!("{} of {}", it.succeeded, it.probes),
+                seconds(it.slowest_probe_ms),
                 it.failover.clone(),
                 it.failback.clone(),
             ]);

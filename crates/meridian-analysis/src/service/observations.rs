@@ -95,3 +95,35 @@ impl FaultSpan {
         (self.from_ms..self.to_ms).contains(&ms)
     }
 }
+
+impl Observations {
+    pub(super) fn is_down(&self, region: &str, ms: i64) -> bool {
+        let mut outages = self
+            .faults
+            .iter()
+            .filter(|it| it.region.as_deref() == Some(region));
+        outages.any(|it| (it.injected_ms..it.to_ms).contains(&ms))
+    }
+
+    /// Whether a key was used while no probe ran. After a failed probe, that can be a late retry.
+    pub(super) fn has_background_requests(&self) -> bool {
+        const TOLERANCE_MS: i64 = 20;
+        let mut times: Vec<i64> = self
+            .requests
+            .iter()
+            .filter(|it| it.has_served())
+            .map(|it| it.began_ms)
+            .collect();
+        times.sort_unstable();
+        let mut idle_since_ms = 0;
+        self.probes
+            .iter()
+            .take_while(|it| it.error.is_none())
+            .any(|probe| {
+                let next =
+                    times.get(times.partition_point(|it| *it <= idle_since_ms + TOLERANCE_MS));
+                idle_since_ms = idle_since_ms.max(probe.ended_ms);
+                next.is_some_and(|it| *it < probe.began_ms - TOLERANCE_MS)
+            })
+    }
+}

@@ -23,9 +23,10 @@ pub struct Outage {
     /// The probes that began during the outage.
     pub probes: usize,
     pub succeeded: usize,
+    pub slowest_probe_ms: i64,
     /// The other regions that served its requests.
     pub served_by: BTreeSet<String>,
-    /// From the start of the outage until probes succeeded for good.
+    /// From the start of the outage until another region served, and probes succeeded for good.
     pub failover_ms: Option<i64>,
     /// From the end of the outage until the region served a request again.
     pub failback_ms: Option<i64>,
@@ -86,10 +87,13 @@ impl Window<'_> {
         let has_lost_probes = succeeded < self.probes.len();
         let affected = has_lost_probes || self.was_in_use();
         let served = self.elsewhere.iter().filter(|it| it.has_served());
-        let served_by: BTreeSet<_> = served.map(|it| it.region.clone()).collect();
+        let served_by: BTreeSet<_> = served.clone().map(|it| it.region.clone()).collect();
+        let served_ms = served.map(|it| it.ended_ms - span.from_ms).min();
         let failover_ms = self
             .recovery_ms()
-            .filter(|_| affected && !served_by.is_empty());
+            .zip(served_ms)
+            .filter(|_| affected)
+            .map(|(probes, served)| probes.max(served));
         let is_partial = !served_by.is_empty()
             && self
                 .probes
@@ -120,6 +124,12 @@ impl Window<'_> {
             affected,
             probes: self.probes.len(),
             succeeded,
+            slowest_probe_ms: self
+                .probes
+                .iter()
+                .map(|it| it.ended_ms - it.began_ms)
+                .max()
+                .unwrap_or_default(),
             served_by,
             failover_ms,
             failback_ms,
@@ -168,10 +178,12 @@ impl Window<'_> {
         if self.probes.is_empty() {
             return "The outage was shorter than the interval of the probes.".into();
         }
-        let unexpected = self
-            .elsewhere
-            .iter()
-            .filter(|it| it.error.is_some() && !self.fails_without_faults(it));
+        let has_served = self.elsewhere.iter().any(|it| it.has_served());
+        let unexpected = self.elsewhere.iter().filter(|it| {
+            it.error.is_some()
+                && !seen.is_down(&it.region, it.began_ms)
+                && !(has_served && self.fails_without_faults(it))
+        });
         if let Some(failure) = most_common(unexpected.filter_map(|it| it.failure())) {
             return failure;
         }
@@ -209,8 +221,11 @@ impl Window<'_> {
             (None, Some(error)) if has_failed_over => {
                 format!("Probes failed until the service had failed over: {error}.")
             }
-            (None, Some(error)) if self.elsewhere.iter().any(|it| it.has_served()) => {
+            (None, Some(error)) if has_served => {
                 format!("Another region served requests, but probes still failed: {error}.")
+            }
+            (None, Some(_)) if !self.elsewhere.is_empty() => {
+                "Every region that the service tried was down.".into()
             }
             (None, Some(error)) => {
                 format!("No KMS request of the service finished, and probes failed: {error}.")
@@ -260,9 +275,10 @@ impl Window<'_> {
     /// A request whose operation, or whose key, went to no other region.
     fn operation_without_failover(&self) -> Option<&ServiceRequest> {
         let operations: BTreeSet<_> = self.elsewhere.iter().map(|it| it.operation).collect();
-        let keys: BTreeSet<_> = self.elsewhere.iter().filter_map(|it| it.key).collect();
+        let keys: BTreeSet<_> = self.elsewhere.iter().map(|it| it.key).collect();
         let stranded = self.here.iter().copied().filter(|it| {
-            !operations.contains(&it.operation) || it.key.is_some_and(|key| !keys.contains(&key))
+            !operations.contains(&it.operation)
+                || (it.key.is_some() && !keys.contains(&it.key) && !keys.contains(&None))
         });
         stranded.min_by_key(|it| !it.operation.is_use())
     }

@@ -3,7 +3,7 @@ use meridian_kms::Operation;
 use super::*;
 
 /// One letter for each second, in which the service gets one probe. `us` is down from 2 s to 8 s.
-fn outage(letters: &str) -> Outage {
+fn observe(letters: &str) -> Observations {
     let mut seen = Observations {
         probe_timeout_ms: 5_000,
         end_ms: 10_000,
@@ -23,6 +23,8 @@ fn outage(letters: &str) -> Outage {
             'e' => (&[("eu", true)], true, 100),
             'f' => (&[("us", false), ("eu", true)], true, 200),
             'l' => (&[("us", false), ("us", false), ("eu", true)], false, 5_000),
+            'c' => (&[], true, 100),
+            'w' => (&[("eu", false), ("us", true)], true, 100),
             'x' => (&[("us", false)], false, 100),
             'b' => (&[("us", false), ("eu", false)], false, 100),
             's' => (&[("us", false)], true, 100),
@@ -52,7 +54,7 @@ fn outage(letters: &str) -> Outage {
                 error: (!succeeds).then(|| ("Code".into(), "why".into())),
             }));
     }
-    ServiceResult::of(&seen, None).outages.remove(0)
+    seen
 }
 
 #[test]
@@ -86,11 +88,15 @@ fn an_outage_has_its_times_and_its_cause() {
             Some("The probes succeeded although"),
         ),
         ("uulllllluu", "never", "", Some("Slow failover")),
+        // A cache serves the first probes.
+        ("uuccfcccuu", "2.1 s", "0.1 s", None),
+        // The second region has never worked.
+        ("wwbbbbbbww", "never", "", Some("Encrypt in eu failed")),
         ("uuhhhhhhuu", "never", "", Some("No timeout")),
         ("uh........", "never", "", Some("No timeout")),
         ("uu........", "never", "", Some("No KMS request")),
     ] {
-        let it = outage(letters);
+        let it = ServiceResult::of(&observe(letters), None).outages.remove(0);
         assert_eq!(
             (&*it.failover, &*it.failback),
             (failover, failback),
@@ -99,4 +105,26 @@ fn an_outage_has_its_times_and_its_cause() {
         let start = it.cause.as_ref().map(|it| &it[..cause.map_or(0, str::len)]);
         assert_eq!(start, cause, "{letters}");
     }
+}
+
+#[test]
+fn one_outage_is_not_the_cause_of_another() {
+    let mut seen = observe("uubbbbbbuu");
+    seen.faults.push(FaultSpan {
+        region: Some("eu".into()),
+        ..seen.faults[0].clone()
+    });
+    assert_eq!(
+        ServiceResult::of(&seen, None).causes[0].text,
+        "Every region that the service tried was down."
+    );
+}
+
+#[test]
+fn a_request_between_the_probes_is_noticed() {
+    let mut seen = observe("uuffffffuu");
+    assert!(ServiceResult::of(&seen, None).warnings.is_empty());
+    seen.requests[0].began_ms = 500;
+    let result = ServiceResult::of(&seen, None);
+    assert!(result.has_background_requests && result.warnings[0].contains("between the probes"));
 }

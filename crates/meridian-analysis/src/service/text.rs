@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub(super) fn seconds(ms: i64) -> String {
+pub fn seconds(ms: i64) -> String {
     format!("{:.1} s", ms as f64 / 1000.0)
 }
 

@@ -14,6 +14,8 @@ use tokio::task::JoinSet;
 const REQUESTS_MAX: usize = 1_000_000;
 /// If a batch of the request log seems older than this, the cluster's clock differs from ours.
 const BATCH_AGE_MAX_MS: i64 = 500;
+/// The usual age of the first request in a batch.
+const BATCH_DELAY_MS: i64 = 50;
 
 pub(crate) struct RequestRecorder {
     created: Instant,
@@ -92,7 +94,14 @@ impl RequestRecorder {
                 let own_ms = UNIX_EPOCH.elapsed().ok().map(ms);
                 let now_ms = own_ms
                     .filter(|it| (0..BATCH_AGE_MAX_MS).contains(&(it - newest_ms)))
-                    .unwrap_or(newest_ms);
+                    .unwrap_or(
+                        newest_ms.max(
+                            batch
+                                .requests
+                                .first()
+                                .map_or(0, |it| it.time_ms + BATCH_DELAY_MS),
+                        ),
+                    );
                 for request in batch.requests {
                     let age_ms = now_ms - request.time_ms;
                     self.add(request, age_ms);

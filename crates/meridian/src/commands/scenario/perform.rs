@@ -182,7 +182,12 @@ pub async fn run(
         console.say(bold("what the service's users saw:"));
         service_output::print(console, service, extras.output.as_deref());
     }
-    show::print(console, &performed.outcome, args.verbose);
+    show::print(
+        console,
+        &performed.outcome,
+        extras.service.is_some(),
+        args.verbose,
+    );
     if let Some(directory) = &args.report {
         let write = |run: &Run<'_>| report_files::write(console, directory, run);
         report(&performed, (&cases, &extras), (&again, story), write)?;

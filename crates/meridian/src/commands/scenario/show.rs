@@ -5,7 +5,7 @@ use meridian_scenario::{ScenarioResult, StepRecord};
 use crate::console::{Console, bad, counted, good, without_repeats};
 use crate::verdict::{Checks, causes, timings};
 
-pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
+pub fn print(console: Console, outcome: &ScenarioResult, has_service: bool, verbose: bool) {
     console.say("");
     let checks = Checks::new(&outcome.checked, outcome.violation.as_ref());
     checks.show(console, verbose);
@@ -41,6 +41,7 @@ pub fn print(console: Console, outcome: &ScenarioResult, verbose: bool) {
     };
     let result = match outcome.is_met() {
         true => good("passed:"),
+        false if runs(false) == 0 && has_service => bad("failed,") + " although",
         false => bad("failed:"),
     };
     console.say(format!(

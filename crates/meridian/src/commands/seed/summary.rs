@@ -111,7 +111,7 @@ fn print_restricted(imported: &Imported, most: usize) {
     say("They name these roles, which the seed file lacks:");
     print_list(restricted.roles.iter().cloned(), most);
     say(format!(
-        "Add your application's role to the file like this, and pass `--role {}`:",
+        "Add the one that your application has, and run as it. For example, for `--role {}`:",
         shell(name)
     ));
     let [account, partition, name, path] =

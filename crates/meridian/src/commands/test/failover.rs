@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow};
 use meridian_analysis::service::{Observations, most_common};
 use meridian_chaos::Profile;
-use meridian_harness::{Control, Event, Interrupt, Plan, RunResult, Status, Target};
+use meridian_harness::{Control, Event, FaultStep, Interrupt, Plan, RunResult, Status, Target};
 use meridian_proto::v1::KeySetState;
 use meridian_scenario::failover::FailoverScenario;
 use meridian_scenario::scenario::Topology;
@@ -19,6 +19,7 @@ use meridian_scenario::{CallEnd, Ending, Limit, LimitKind, Span};
 use super::failover_args::FailoverArgs;
 use crate::args::app::AppArgs;
 use crate::args::cluster::ClusterArgs;
+use crate::commands::scenario::files;
 use crate::console::{Console, bold, counted};
 use crate::failure::{Interrupted, advice};
 use crate::shell::shell_path;
@@ -27,10 +28,15 @@ use crate::{activity, progress};
 const FAILOVER_TIME: Span = Span::of_ms(5_000);
 /// How much longer than the allowed time an outage, or the pause after it, lasts.
 const MARGIN_MS: i64 = 3_000;
-const PAUSE: Span = Span::of_ms(5_000);
+const PAUSE: Span = Span::of_ms(4_000);
+/// Enough to fail a probe of a service without a cache.
+const SHORT_OUTAGE: Span = Span::of_ms(1_000);
 /// How many keys are tried until one can rotate.
 const ROTATION_TRIES: usize = 3;
 const ROTATION_TIME_LIMIT: Duration = Duration::from_secs(30);
+
+const BETTER_PROBE: &str =
+    "probe a request that encrypts, decrypts or signs, and shorten any cache of data keys";
 
 pub struct Rehearsal<'a> {
     pub flags: &'a FailoverArgs,
@@ -64,6 +70,7 @@ impl Rehearsal<'_> {
             outage,
             pause,
         };
+        self.warn_of_other_account()?;
         activity::set("running the service without faults, to find its keys");
         let on_event = Arc::new(|event: Event<'_>| {
             if let Event::Warning(text) = event {
@@ -88,10 +95,11 @@ impl Rehearsal<'_> {
         let added: Vec<_> = added.cloned().collect();
         scenario.cluster_regions.extend(added);
         console.say(format!(
-            "the service uses {} in {}",
+            "the service uses {}; regions to fail: {}",
             counted(seen.keys.len(), "key"),
             scenario.failing_regions.join(", ")
         ));
+        self.check_probes_need_kms(&scenario).await?;
         match self.rotating_key(&scenario, seen).await? {
             Ok(key) => scenario.rotating_key = Some(key),
             Err(why) => console.say(format!(
@@ -107,6 +115,55 @@ impl Rehearsal<'_> {
             scenario.duration()
         ));
         Ok(Prepared::Scenario(path))
+    }
+
+    /// An imported seed file has the user's own account.
+    fn warn_of_other_account(&self) -> anyhow::Result<()> {
+        let has_role = self.app.options(self.cluster).role.is_some();
+        if let Some(seed) =
+            files::read_seed(&self.cluster.seed_settings(), None)?.filter(|_| !has_role)
+            && seed
+                .keys
+                .iter()
+                .all(|it| it.reference().account != seed.default_account)
+            && let Some(key) = seed.keys.first()
+        {
+            progress::warn_once(&format!(
+                "no key is in the default account, so the service may find no alias: add --default-account {}",
+                key.reference().account
+            ));
+        }
+        Ok(())
+    }
+
+    /// Fails all regions at once. A probe that survives that would survive any rehearsal.
+    async fn check_probes_need_kms(&self, scenario: &FailoverScenario) -> anyhow::Result<()> {
+        activity::set("checking that a probe fails without KMS");
+        let longest = scenario.outage.max(FAILOVER_TIME);
+        for length in [SHORT_OUTAGE, longest] {
+            let mut plan = self.plan(&FailoverScenario {
+                failing_regions: Vec::new(),
+                ..scenario.clone()
+            })?;
+            for region in &scenario.failing_regions {
+                let fault = FaultStep::parse(&format!("refuse {region} ServiceUnavailable for 1h"));
+                plan.add_fault(fault.map_err(anyhow::Error::msg)?)?;
+            }
+            // The faults last until the last probe has ended.
+            plan.set_time_limit(length.into());
+            let run = meridian_harness::run(&plan, &Control::new(self.interrupt, Arc::new(|_| {})))
+                .await?;
+            let service = run.service_result().ok_or(Interrupted)?;
+            if service.succeeded < service.probes || service.failure.is_some() {
+                return Ok(());
+            }
+        }
+        Err(advice(
+            format!(
+                "every probe succeeded while all regions were down for {longest}, so an outage would test nothing"
+            ),
+            BETTER_PROBE,
+        ))
     }
 
     fn plan(&self, scenario: &FailoverScenario) -> anyhow::Result<Plan> {
@@ -199,6 +256,11 @@ impl Rehearsal<'_> {
                 return Ok(Ok(key.clone()));
             };
             why = match &failed.ending {
+                Ending::Call(CallEnd::Error { code, .. })
+                    if code == "UnsupportedOperationException" =>
+                {
+                    "only symmetric encryption keys can rotate".into()
+                }
                 Ending::Call(CallEnd::Error { code, message }) => {
                     format!("{} fails with {code}: {message}", failed.action)
                 }
@@ -244,7 +306,7 @@ fn failing_regions(seen: &Observations) -> anyhow::Result<Vec<String>> {
     let preferred = most_common(served.map(|it| &it.region)).ok_or_else(|| {
         advice(
             "the service used no key while it was probed, so an outage would test nothing",
-            "probe a request that encrypts, decrypts or signs, and shorten any cache of data keys",
+            BETTER_PROBE,
         )
     })?;
     let others: BTreeSet<_> = seen

@@ -1,3 +1,5 @@
+//! The times and causes of an outage, on made-up observations.
+
 use meridian_kms::Operation;
 
 use super::*;

@@ -4,7 +4,8 @@
 use meridian_scenario::Scenario;
 
 /// Fields that no released file can set. With any other value, they fail the comparison.
-const ADDED_FIELDS: [&str; 5] = [
+const ADDED_FIELDS: [&str; 6] = [
+    "headers: {},",
     "service: None,",
     "attempts: None,",
     "skip: None,",

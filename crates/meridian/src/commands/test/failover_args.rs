@@ -25,7 +25,7 @@ pub struct FailoverArgs {
     /// within 5s' and 'ciphertexts decrypt in every region'.
     #[arg(long, help_heading = HEADING, requires = "probes", conflicts_with_all = ["scenario", "write_seed_file"])]
     pub failover: bool,
-    /// A request of the service's users: URL, or 'POST URL [BODY]'; repeatable
+    /// A request of the service's users: URL, or 'POST URL BODY'; repeatable
     #[arg(long, help_heading = HEADING, group = "probes", value_name = "REQUEST")]
     probe: Vec<String>,
     /// Probe with a shell command, such as grpcurl; repeatable

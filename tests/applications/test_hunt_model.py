@@ -119,3 +119,12 @@ def test_an_error_that_outlives_its_fault_is_found(tmp_path, repaired, rules):
     for finding in findings:
         assert "test_second fails" in finding["failure"]
         assert "2 failed" in project.repeat(finding).stdout
+
+
+@pytest.mark.parametrize("name", ["stale-read", "late-reads"])
+def test_a_kind_has_its_released_name_too_and_keeps_it_in_json(tmp_path, name):
+    command = ("--", "meridian", "key", "create")
+    result = Project(tmp_path, {}).hunt("--only", name, "--budget", "1ms", *command, code=0)
+    skipped = {it["kind"]: it["skipped"] for it in result["kinds"]}
+    assert skipped["late-reads"] != skipped["slow-regions"]
+    assert "replication-lag" in result["printed"] and "slow-regions" not in result["printed"]

@@ -71,16 +71,16 @@ impl Kind {
     pub fn name(self) -> &'static str {
         match self {
             Kind::RegionsDown => "regions-down",
-            Kind::EndingOutages => "ending-outages",
-            Kind::LastingRefusals => "lasting-refusals",
-            Kind::LateReads => "late-reads",
-            Kind::SlowRegions => "slow-regions",
-            Kind::LostAnswers => "lost-answers",
+            Kind::EndingOutages => "recovery",
+            Kind::LastingRefusals => "persistent-errors",
+            Kind::LateReads => "stale-read",
+            Kind::SlowRegions => "replication-lag",
+            Kind::LostAnswers => "lost-response",
             Kind::RefusedCalls => "refused-calls",
             Kind::SlowCalls => "slow-calls",
             Kind::Rotations => "rotations",
             Kind::ExpiredMaterial => "expired-material",
-            Kind::SecondFaults => "second-faults",
+            Kind::SecondFaults => "combined-faults",
             Kind::DisabledKeys => "disabled-keys",
             Kind::HungCalls => "hung-calls",
             Kind::ShortPages => "short-pages",
@@ -90,6 +90,19 @@ impl Kind {
             Kind::Quotas => "quotas",
             Kind::RareStaleness => "rare-staleness",
         }
+    }
+
+    /// The name that a release has given it, if that is another. `--only` and the JSON keep it.
+    pub fn released_name(self) -> Option<&'static str> {
+        Some(match self {
+            Kind::EndingOutages => "ending-outages",
+            Kind::LastingRefusals => "lasting-refusals",
+            Kind::LateReads => "late-reads",
+            Kind::SlowRegions => "slow-regions",
+            Kind::LostAnswers => "lost-answers",
+            Kind::SecondFaults => "second-faults",
+            _ => return None,
+        })
     }
 
     pub fn source(self) -> Source {
@@ -115,7 +128,9 @@ impl Kind {
     }
 
     pub fn from_name(name: &str) -> Option<Kind> {
-        Kind::ALL.into_iter().find(|it| it.name() == name)
+        Kind::ALL
+            .into_iter()
+            .find(|it| it.name() == name || it.released_name() == Some(name))
     }
 
     /// Disabling a key is meant to stop its users, and a hung call costs the SDK's whole timeout.
@@ -170,6 +185,6 @@ impl Kind {
 
 impl Serialize for Kind {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name())
+        serializer.serialize_str(self.released_name().unwrap_or(self.name()))
     }
 }

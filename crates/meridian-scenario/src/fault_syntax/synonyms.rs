@@ -8,6 +8,7 @@ pub fn alias(name: &str) -> Option<&'static str> {
         "cut" => Some("partition"),
         "delay" => Some("latency"),
         "lose" => Some("drop"),
+        "stale" => Some("stale-read"),
         "repeat" => Some("duplicate"),
         _ => None,
     }

@@ -48,11 +48,13 @@ pub struct HuntArgs {
     #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse, default_value = "2m")]
     budget: Duration,
     /// Try only these kinds of faults [default: all but disabled-keys and hung-calls]
+    ///
+    /// The last six values are older names, which the JSON output also uses.
     #[arg(
         long,
         value_name = "KIND,...",
         value_delimiter = ',',
-        value_parser = Item(PossibleValuesParser::new(Kind::ALL.map(Kind::name)))
+        value_parser = Item(PossibleValuesParser::new(kind_names()))
             .try_map(|name| Kind::from_name(&name).ok_or("unknown kind"))
     )]
     only: Vec<Kind>,
@@ -107,6 +109,14 @@ pub struct HuntArgs {
 enum FailOn {
     Error,
     Warning,
+}
+
+fn kind_names() -> impl Iterator<Item = &'static str> {
+    let kinds = Kind::ALL.into_iter();
+    kinds
+        .clone()
+        .map(Kind::name)
+        .chain(kinds.filter_map(Kind::released_name))
 }
 
 pub async fn run(args: HuntArgs) -> anyhow::Result<()> {

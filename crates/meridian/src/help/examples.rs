@@ -198,7 +198,7 @@ meridian test --fault 'crash eu-west-1 at Decrypt' --report report -- go test ./
 Find the faults that make your tests fail
 meridian hunt -- pytest tests/
 Try only two kinds of faults
-meridian hunt --only regions-down,late-reads -- npm test
+meridian hunt --only regions-down,stale-read -- npm test
 In CI, fail only for new findings
 meridian hunt --baseline hunt-baseline.txt --require-complete --budget 10m -- go test ./...
 

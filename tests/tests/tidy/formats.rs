@@ -7,17 +7,17 @@ use crate::repository::{expect_none, read};
 const PROOFS: [(&str, &str, &str); 21] = [
     (
         "log entry",
-        "crates/meridian-kms/tests/formats.rs",
+        "crates/meridian-kms/tests/it/formats.rs",
         "log_entries_are_read_and_written_as_ever",
     ),
     (
         "snapshot",
-        "crates/meridian-kms/tests/formats.rs",
+        "crates/meridian-kms/tests/it/formats.rs",
         "snapshots_are_read_and_written_as_ever",
     ),
     (
         "fact",
-        "crates/meridian-kms/tests/formats.rs",
+        "crates/meridian-kms/tests/it/formats.rs",
         "facts_are_read_and_written_as_ever",
     ),
     (
@@ -27,7 +27,7 @@ const PROOFS: [(&str, &str, &str); 21] = [
     ),
     (
         "preflight",
-        "crates/meridian-kms/tests/formats.rs",
+        "crates/meridian-kms/tests/it/formats.rs",
         "preflight_messages_are_read_and_written_as_ever",
     ),
     (
@@ -77,7 +77,7 @@ const PROOFS: [(&str, &str, &str); 21] = [
     ),
     (
         "history",
-        "crates/meridian-judge/tests/formats.rs",
+        "crates/meridian-judge/tests/it/formats.rs",
         "histories_are_read_and_written_as_ever",
     ),
     (
@@ -87,12 +87,12 @@ const PROOFS: [(&str, &str, &str); 21] = [
     ),
     (
         "scenario",
-        "crates/meridian-scenario/tests/formats/main.rs",
+        "crates/meridian-scenario/tests/it/formats/mod.rs",
         "scenarios_are_read_as_ever",
     ),
     (
         "seed",
-        "crates/meridian-scenario/tests/seed.rs",
+        "crates/meridian-scenario/tests/it/seed.rs",
         "seed_files_are_read_as_ever",
     ),
     (
@@ -107,7 +107,7 @@ const PROOFS: [(&str, &str, &str); 21] = [
     ),
     (
         "cluster snapshot",
-        "crates/meridian-node/tests/snapshot_file.rs",
+        "crates/meridian-node/tests/it/snapshot_file.rs",
         "cluster_snapshots_are_read_and_written_as_ever",
     ),
 ];

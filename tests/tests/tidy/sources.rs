@@ -1,6 +1,6 @@
 //! Every file by itself: headers, lints, and words that have no place in it.
 
-use crate::repository::{expect_none, files};
+use crate::repository::{expect_none, files, read};
 
 /// Reminders of work that nobody does; an issue is the place for it. Written
 /// in two parts, so that this file may hold them.
@@ -152,4 +152,17 @@ fn a_source_without_header_and_a_manifest_without_lints_are_found() {
         None
     );
     assert!(wrong_manifest("[package]\n[lints.rust]\nunsafe_code = \"allow\"\n").is_some());
+}
+
+/// Cargo finds the files in `tests/` by itself, but not those in `tests/it/`.
+#[test]
+fn every_integration_test_is_a_module_of_its_program() {
+    let unlisted = files().into_iter().filter_map(|file| {
+        let (start, rest) = file.path.split_once("/tests/it/")?;
+        let name = rest.strip_suffix(".rs")?.split('/').next()?;
+        let main = read(&format!("{start}/tests/it/main.rs"));
+        (name != "main" && !main.contains(&format!("mod {name};")))
+            .then(|| format!("{} never runs: add it to main.rs", file.path))
+    });
+    expect_none(unlisted.collect());
 }

@@ -1,0 +1,5 @@
+//! The integration tests, in one program because each is compiled and linked on its own.
+
+mod formats;
+mod guarantees;
+mod live;

@@ -1,0 +1,10 @@
+//! The integration tests, in one program because each is compiled and linked on its own.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod cluster;
+mod disks;
+mod endurance;
+mod group;
+mod members;
+mod quiescence;

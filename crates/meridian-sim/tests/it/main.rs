@@ -1,0 +1,10 @@
+//! The integration tests, in one program because each is compiled and linked on its own.
+
+mod causes;
+mod every_order;
+mod kept;
+mod planted;
+mod replays;
+mod scenarios;
+mod seeds;
+mod stories;

@@ -1,4 +1,4 @@
-"""Imported rotation from every client, under every profile and fault. See docs/testing.md."""
+"""Imported rotation from every client, under every profile and fault. See docs/contributing/testing.md."""
 
 import pytest
 

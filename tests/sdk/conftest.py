@@ -1,7 +1,7 @@
 """Unmodified clients against a real running cluster: those that docs/guide/keys.md lists,
 the AWS CLI, and a Python gRPC client that learns the schema by reflection.
 
-docs/testing.md says how to run them.
+docs/contributing/testing.md says how to run them.
 
 Most tests share one cluster of three regions with three nodes each, and make keys of their
 own. Tests that need another one (with a seed, faults, a proxy, an audit log, a clock to

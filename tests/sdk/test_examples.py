@@ -1,4 +1,4 @@
-"""Every example in README.md and docs/ runs as its page shows it.
+"""Every example in README.md, docs/ and the replays' pages runs as its page shows it.
 
 The blocks of a page run from top to bottom in a directory of their own:
 
@@ -35,10 +35,14 @@ from node_processes import ReservedPorts
 from programs import node_modules, program
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+PAGES = [
+    ROOT / "README.md",
+    *sorted((ROOT / "docs").rglob("*.md")),
+    *sorted((ROOT / "deploy" / "scenarios").glob("*.md")),
+]
 GENERATED = [
     ROOT / "docs" / "reference" / f"{name}.md"
-    for name in ("commands", "faults", "guarantees", "scenarios", "seed-files")
+    for name in ("commands", "faults", "scenarios", "seed-files")
 ]
 # A hunt goes on for two minutes, and ends with the run that it has begun.
 PAGE_S = 240.0
@@ -97,7 +101,7 @@ FASTER = {
         "meridian hunt -- ": "meridian hunt --only late-reads -- ",
         "meridian hunt --baseline": "meridian hunt --only late-reads --baseline",
     },
-    "docs/guide/verify.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
+    "docs/contributing/verify.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }
 
 # Only --all runs these pages, which start the AWS CLI many times.

@@ -1,5 +1,5 @@
 //! The library of replays: real troubles with multi-Region keys, each a
-//! scenario in `deploy/scenarios` and a page in `docs/replays`.
+//! scenario and a page in `deploy/scenarios`.
 
 /// One replay.
 pub struct Replay {
@@ -11,7 +11,7 @@ pub struct Replay {
     pub reports: &'static [&'static str],
     /// The text of the scenario.
     pub scenario: &'static str,
-    /// Its page in the documentation.
+    /// Its description, sources and advice, in Markdown.
     pub page: &'static str,
 }
 
@@ -25,7 +25,7 @@ macro_rules! scenario {
 /// The page of this name.
 macro_rules! page {
     ($name:literal) => {
-        include_str!(concat!("../../../docs/replays/", $name, ".md"))
+        include_str!(concat!("../../../deploy/scenarios/", $name, ".md"))
     };
 }
 
@@ -195,11 +195,11 @@ mod tests {
 
     #[test]
     fn every_replay_has_a_page_with_its_reports() {
-        let pages = ALL.iter().map(|replay| replay.name).chain(["README"]);
+        let pages = ALL.iter().map(|replay| replay.name);
         let told = pages.map(str::to_owned).collect();
-        assert_eq!(names("docs/replays", "md"), told);
+        assert_eq!(names("deploy/scenarios", "md"), told);
         for replay in ALL {
-            let path = folder("docs/replays").join(format!("{}.md", replay.name));
+            let path = folder("deploy/scenarios").join(format!("{}.md", replay.name));
             let page = std::fs::read_to_string(path).expect("readable");
             let missing = replay.reports.iter().find(|link| !page.contains(**link));
             assert_eq!(missing, None, "{}", replay.name);

@@ -8,7 +8,7 @@ use meridian_judge::{Judge, Timings};
 
 const PAGE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../../docs/reference/guarantees.md"
+    "/../../docs/contributing/guarantees.md"
 );
 
 const INTRODUCTION: &str = "\

@@ -53,7 +53,7 @@ fn list(console: Console) {
             "name": replay.name,
             "what": replay.what,
             "reports": replay.reports,
-            "page": format!("docs/replays/{}.md", replay.name),
+            "page": format!("deploy/scenarios/{}.md", replay.name),
         })
     };
     let all: Vec<_> = replays::ALL.iter().map(document).collect();

@@ -1,4 +1,4 @@
-# `meridian up` as a team's shared cluster. docs/guide/kubernetes.md explains how to use it.
+# `meridian up` as a team's shared cluster. docs/guide/deployment.md explains how to use it.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -11,7 +11,7 @@ from containers import FOLDER, PROJECT
 from images import HEALTHY_S, kms_client, running
 from machines import sh, wait
 
-GUIDE = FOLDER.parents[1] / "docs/guide/containers.md"
+GUIDE = FOLDER.parents[1] / "docs/guide/deployment.md"
 
 SEED = """
 Keys:
@@ -115,7 +115,7 @@ def test_local_kms_reads_its_seed_and_variables(drop_ins, tmp_path):
 
 
 def test_the_compose_file_of_the_guide(drop_ins, tmp_path):
-    [text] = re.findall(r"^```yaml\n(.*?)^```$", GUIDE.read_text(), re.M | re.S)
+    [text] = re.findall(r"^```yaml\n(# compose.yaml\n.*?)^```$", GUIDE.read_text(), re.M | re.S)
     (tmp_path / "compose.yaml").write_text(text)
     (tmp_path / "init").mkdir()
     (tmp_path / "init/keys.sh").write_text(INIT_SCRIPT)

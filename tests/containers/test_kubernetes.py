@@ -20,7 +20,7 @@ from images import HEALTHY_S
 from machines import sh, wait
 
 MANIFEST = FOLDER.parent / "kubernetes/meridian.yaml"
-GUIDE = FOLDER.parents[1] / "docs/guide/kubernetes.md"
+GUIDE = FOLDER.parents[1] / "docs/guide/deployment.md"
 SERVICE = "meridian.team.svc.cluster.local:4599"
 POD = "meridian-pod-0"
 CONTAINER = f"{POD}-meridian"
@@ -124,7 +124,7 @@ def meridian(*arguments: str) -> str:
 
 
 def test_the_pod_serves_a_team_and_keeps_its_keys(image, tmp_path):
-    [seed] = re.findall(r"^```yaml\n(.*?)^```$", GUIDE.read_text(), re.M | re.S)
+    [seed] = re.findall(r"^```yaml\n(# seed.yaml\n.*?)^```$", GUIDE.read_text(), re.M | re.S)
     with played(tmp_path, seed):
         wait("the probes pass", probes_pass, HEALTHY_S)
         assert sh("podman", "top", CONTAINER, "huser").split()[1:] == ["65532"]

@@ -51,7 +51,7 @@ def differences(old, new, path=""):
 
 
 def comparable(operation, response):
-    """Without what later releases have corrected, which docs/upgrading.md lists."""
+    """Without what later releases have corrected, which CHANGELOG.md lists."""
     if operation == "GetKeyPolicy":
         return json.loads(response["Policy"])
     if operation == "ListAliases":

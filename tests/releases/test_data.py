@@ -44,7 +44,7 @@ def test_a_killed_cluster_opens_whole_and_goes_on(release, command, tmp_path):
         it["response"]["KeyMetadata"] for it in expected["reads"] if "KeyMetadata" in it["response"]
     ]
     with started(command, tmp_path) as cluster:
-        # AWS managed keys show their rotation only after a day, as docs/upgrading.md says.
+        # AWS managed keys show their rotation only after a day, as CHANGELOG.md says.
         managed = [it["KeyId"] for it in keys if it["KeyManager"] == "AWS"]
         corrected = [("GetKeyRotationStatus", {"KeyId": key}) for key in managed]
         reads = [

@@ -67,7 +67,7 @@ def test_the_grpc_schema_has_no_breaking_change(files):
     # Only nodes of one release speak meridian/node.
     rules = {"use": ["FILE"], "ignore": ["meridian/node"]}
     if files.name == "6ab203b":
-        # The exceptions in docs/upgrading.md.
+        # The exceptions in CHANGELOG.md.
         rules = {
             "use": ["WIRE_JSON"],
             "ignore": [f"meridian/v1/{it}.proto" for it in ("node", "chaos", "options")],

@@ -39,7 +39,7 @@ def test_a_hunt_keeps_every_id_and_field_and_the_baseline_accepts_them(project, 
     for name, finding in expected["findings"].items():
         finding["accepted"] = not name.startswith("no-retries-")
     del expected["again"]
-    # Corrected, as docs/upgrading.md says: this request checks the replica that it has created.
+    # Corrected, as CHANGELOG.md says: this request checks the replica that it has created.
     expected["findings"]["no-failover-7c35d78e"]["severity"] = "warning"
     found = hunt(PROGRAM, project)
     for name in (it for it in expected["findings"] if it.startswith("gives-up-")):

@@ -1,4 +1,4 @@
-"""Unmodified clients against a real running cluster: those that docs/guide/keys.md lists,
+"""Unmodified clients against a real running cluster: those that docs/reference/compatibility.md lists,
 the AWS CLI, and a Python gRPC client that learns the schema by reflection.
 
 docs/contributing/testing.md says how to run them.

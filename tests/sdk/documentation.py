@@ -32,8 +32,8 @@ PendingDeletion includes PendingReplicaDeletion. |
 | Multi-Region keys | Which of the related keys the operation accepts or affects. |
 | Permissions | What the caller must be allowed to do. |
 | Cross-account | Whether the operation accepts a key of another account. |
-| Errors tested | How many of the errors that AWS declares are produced by a test without \
-fault injection. You can inject any declared error with `meridian chaos refuse`. |
+
+You can inject any error that AWS declares with `meridian chaos refuse`.
 
 ## Operations
 """
@@ -83,15 +83,10 @@ def _table() -> Iterator[str]:
         "Multi-Region keys",
         "Permissions",
         "Cross-account",
-        "Errors tested",
     )
     for name in sorted(OPERATIONS.keys() - UNSERVED.keys()):
         related, permission, cross_account = OPERATIONS[name]
-        declared = len(declared_errors()[name])
-        produced = f"{declared - len(unproduced(name))} of {declared}"
-        yield _row(
-            name, _refused(name), related, permission, "yes" if cross_account else "no", produced
-        )
+        yield _row(name, _refused(name), related, permission, "yes" if cross_account else "no")
 
 
 def _refused(operation: str) -> str:
@@ -130,22 +125,6 @@ def _departures() -> Iterator[str]:
     for state, reason in key_states.UNREACHABLE.items():
         yield ""
         yield f"The {state} state is tested only with symmetric encryption keys. {reason}."
-
-    yield from _section(
-        "Declared errors that are not tested",
-        "AWS declares these errors, but no SDK test produces them without fault injection.",
-    )
-    yield from _header("Operation", "Error", "Reason")
-    yield from _grouped(
-        ("Any" if operation == "*" else operation, error, reason)
-        for (operation, error), reason in UNPRODUCED.items()
-    )
-    yield from _grouped(
-        (operation, error, reason)
-        for operation in OPERATIONS
-        for error, reason in unproduced(operation).items()
-        if reason == NO_STATE_REFUSES
-    )
 
 
 def _result(word: str) -> str:

@@ -75,8 +75,6 @@ INSTEAD = {
     "deploy/local/cluster start": ("", "tests/tests/local.rs runs it, on free ports"),
     "deploy/local/cluster status": ("", "tests/tests/local.rs runs it, on free ports"),
     "deploy/local/cluster stop": ("", "tests/tests/local.rs runs it, on free ports"),
-    "meridian replay half-imported-set": ("", "in real time it takes minutes"),
-    "meridian scenario run mine.yaml": ("", "in real time it takes minutes"),
     "grpcurl -plaintext -H 'x-meridian-region: eu-west-1' -d '{}' \\\n"
     "    127.0.0.1:4599 meridian.v1.KeyManagement/ListKeys": (
         "",

@@ -1,5 +1,5 @@
 //! The HTTP API through which a test gets a cluster of its own. The client packages find it in
-//! `MERIDIAN_HARNESS`; `docs/guide/clients.md` describes it.
+//! `MERIDIAN_HARNESS`; `docs/reference/http-api.md` describes it.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;

@@ -49,7 +49,7 @@ pub enum Certainty {
     Possible,
 }
 
-/// `docs/guide/logs.md` describes each.
+/// `docs/reference/results.md` describes each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {

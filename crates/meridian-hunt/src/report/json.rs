@@ -1,4 +1,4 @@
-//! The result of a hunt as JSON. `docs/guide/hunt.md` lists the members.
+//! The result of a hunt as JSON. `docs/reference/results.md` lists the members.
 
 use serde_json::{Value, json};
 

@@ -42,8 +42,8 @@ fn every_replay_shows_its_trouble_twice_in_the_same_way() {
 }
 
 #[test]
-fn the_example_of_getting_started_comes_out_as_it_says() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guide/getting-started.md");
+fn the_example_of_the_guide_comes_out_as_it_says() {
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guide/faults.md");
     let page = std::fs::read_to_string(page).expect("readable");
     let examples = page.split("```yaml\n").skip(1);
     let mut examples = examples.filter_map(|rest| rest.split("```").next());

@@ -13,7 +13,8 @@ use meridian_scenario::fault_syntax::command::{
 const HEAD: &str = r#"# Faults
 
 A fault has an effect, such as `cut`, and a target, such as a link between two regions. This page
-lists every effect. [Inject faults](../guide/faults.md) shows how to use them.
+lists every effect of a live cluster; the simulator has [five more](../contributing/verify.md#simulator-only-faults).
+[Faults and scenarios](../guide/faults.md) shows how to use them.
 
 `meridian chaos` has a command for each effect. `POST /chaos/faults`, gRPC and scenarios take the
 same fault as JSON or YAML, and `--print` converts a command to JSON:

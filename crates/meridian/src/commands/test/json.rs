@@ -1,4 +1,4 @@
-//! The result of `meridian test` as JSON. `docs/guide/test.md` lists the members.
+//! The result of `meridian test` as JSON. `docs/reference/results.md` lists the members.
 
 use meridian_harness::app::Exit;
 use serde_json::{Value, json};

@@ -15,6 +15,10 @@ FENCED = re.compile(r"^ *```.*?^ *```$", re.M | re.S)
 CODE_SPAN = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)", re.M)
 HEADING = re.compile(r"^#{1,6} +(.*)$", re.M)
+POINTER = re.compile(r"Moved to \[\S+\]\((\S+)\)\.\n")
+
+# What the output and the packages of a release link to. Only add to this file.
+RELEASED_LINKS = Path(__file__).with_name("released_links.txt").read_text().split()
 
 
 def markdown_files(root: Path) -> list[Path]:
@@ -49,6 +53,12 @@ def target(page: Path, link: str) -> Path:
     return (page.parent / path).resolve() if path else page
 
 
+def follow(page: Path) -> Path:
+    """The page itself, or the one that it has moved to."""
+    pointer = POINTER.fullmatch(page.read_text())
+    return target(page, pointer[1]) if pointer else page
+
+
 def broken_links(root: Path) -> list[str]:
     broken = []
     for page in markdown_files(root):
@@ -70,7 +80,24 @@ def test_every_page_of_the_manual_is_in_an_index():
     pages = markdown_files(ROOT / "docs")
     indexes = [ROOT / "README.md", *(it for it in pages if it.name == "README.md")]
     listed = {target(index, link) for index in indexes for link in links(index)}
-    assert [str(it.relative_to(ROOT)) for it in pages if it not in listed] == []
+    assert [str(it.relative_to(ROOT)) for it in pages if follow(it) not in listed] == []
+
+
+def test_the_links_that_releases_print_still_work():
+    for link in RELEASED_LINKS:
+        path, _, anchor = link.partition("#")
+        headings = anchors(follow(ROOT / path))
+        assert anchor in headings if anchor else headings, link
+
+
+def test_the_pages_that_the_source_names_exist():
+    named = {
+        path
+        for source in ROOT.glob("crates/*/src/**/*.rs")
+        for path in re.findall(r"\bdocs/[\w/-]+\.md", source.read_text())
+    }
+    assert named
+    assert [it for it in named if not (ROOT / it).is_file()] == []
 
 
 def test_missing_files_and_headings_are_found(tmp_path):

@@ -1,7 +1,7 @@
 """No secret that a client, an operator or the cluster itself has lies in a file, a
 log, the audit log or a page in the clear: private keys, passwords, the secrets of
 access keys and of a proxy, tokens. For symmetric material and what passes between
-regions there is tests/tests/canary.rs."""
+regions there is tests/tests/it/canary.rs."""
 
 from __future__ import annotations
 

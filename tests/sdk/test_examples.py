@@ -72,9 +72,9 @@ INSTEAD = {
     "cargo run --release -p meridian-bench": ("", "it measures for minutes"),
     "cargo run --release -p meridian-judge --example linearizability": ("", "it measures for minutes"),
     "meridian hunt -- pytest tests/": ("", "the next example hunts"),
-    "deploy/local/cluster start": ("", "tests/tests/local.rs runs it, on free ports"),
-    "deploy/local/cluster status": ("", "tests/tests/local.rs runs it, on free ports"),
-    "deploy/local/cluster stop": ("", "tests/tests/local.rs runs it, on free ports"),
+    "deploy/local/cluster start": ("", "tests/tests/it/local.rs runs it, on free ports"),
+    "deploy/local/cluster status": ("", "tests/tests/it/local.rs runs it, on free ports"),
+    "deploy/local/cluster stop": ("", "tests/tests/it/local.rs runs it, on free ports"),
     "grpcurl -plaintext -H 'x-meridian-region: eu-west-1' -d '{}' \\\n"
     "    127.0.0.1:4599 meridian.v1.KeyManagement/ListKeys": (
         "",
@@ -94,10 +94,10 @@ FAILING = (
 
 # The quick run replaces the slow commands of these pages. --all also runs them as written.
 FASTER = {
-    "README.md": {"meridian hunt --": "meridian hunt --only slow-regions --"},
+    "README.md": {"meridian hunt --": "meridian hunt --only replication-lag --"},
     "docs/guide/hunt.md": {
-        "meridian hunt -- ": "meridian hunt --only late-reads -- ",
-        "meridian hunt --baseline": "meridian hunt --only late-reads --baseline",
+        "meridian hunt -- ": "meridian hunt --only stale-read -- ",
+        "meridian hunt --baseline": "meridian hunt --only stale-read --baseline",
     },
     "docs/contributing/verify.md": {"--seeds 1000 ": "--seeds 20 ", "meridian simulate --every-order": ""},
 }

@@ -30,8 +30,8 @@ const EXIT_INCOMPLETE: u8 = 5;
 
 pub const ABOUT: &str = "Search for faults that make your tests fail
 
-Runs the command once without faults to record its KMS requests, then repeatedly with one fault at \
-a time, on clusters that it starts itself. For each failure it prints the cause, how to fix it, and \
+Runs the command once without faults to record its KMS requests, then repeatedly with different \
+faults, on clusters that it starts itself. For each failure it prints the cause, how to fix it, and \
 a command that reproduces it.
 
 Exit codes:

@@ -3,7 +3,8 @@
 Usage: python update_managed_policies.py POLICIES.json
 
 POLICIES.json maps each policy's name to an object with its `Path` and its `Document`, as IAM's
-ListPolicies and GetPolicyVersion return them.
+ListPolicies and GetPolicyVersion return them. Keep its source in HEADER up to date: the packages'
+third-party notices quote it.
 """
 
 import json
@@ -17,6 +18,10 @@ HERE = Path(__file__).resolve().parent
 HEADER = """\
 # AWS managed policies: the path and name of each, then its statements about the actions that
 # Meridian serves, if it has any. update_managed_policies.py rewrites this file.
+#
+# Source: the policies that Amazon Web Services publishes, from the copy in moto 5.2.7
+# (https://github.com/getmoto/moto). Meridian has removed the actions that it does not serve.
+# Licence of moto: Apache-2.0, Copyright 2012 Steve Pulec.
 """
 STS = ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]
 

@@ -58,7 +58,7 @@ jobs:
         run: deploy/packages/build
 
       - name: Install and try each package
-        run: MERIDIAN_PACKAGES=target/packages tests/packages -k "test_built_packages or test_installer"
+        run: MERIDIAN_PACKAGES=target/packages tests/packages -k "test_built_packages or test_installer or test_notices"
 
       - name: Install with the action
         uses: ./

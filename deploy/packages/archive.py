@@ -1,4 +1,4 @@
-"""The archive: the program, the licence and shell completions."""
+"""The archive: the program, the licences and shell completions."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ COMPLETIONS = {
 }
 
 
-def build_archive(binary: Path, platform: Platform, work: Path) -> Path:
+def build_archive(binary: Path, notices: Path, platform: Platform, work: Path) -> Path:
     """Its name has no version, so that one URL can always name the latest release."""
     folder = work / f"meridian-{platform.target}"
     (folder / "completions").mkdir(parents=True)
-    for file in (binary, ROOT / "LICENSE"):
+    for file in (binary, notices, ROOT / "LICENSE"):
         shutil.copy(file, folder)
     for shell, name in COMPLETIONS.items():
         (folder / "completions" / name).write_text(output(binary, "completions", shell))

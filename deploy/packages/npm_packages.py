@@ -14,7 +14,7 @@ SOURCE = ROOT / "clients/javascript"
 
 
 def build_npm_packages(
-    binary: Path, platform: Platform, work: Path, for_registry: bool
+    binary: Path, notices: Path, platform: Platform, work: Path, for_registry: bool
 ) -> list[Path]:
     manifest = json.loads((SOURCE / "package.json").read_text())
     if manifest["version"] != VERSION:
@@ -30,6 +30,7 @@ def build_npm_packages(
     program = work / "npm-program"
     (program / "bin").mkdir(parents=True)
     shutil.copy(binary, program / "bin")
+    shutil.copy(notices, program)
     program_manifest = {
         "name": _name(platform),
         "version": VERSION,

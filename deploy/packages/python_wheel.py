@@ -16,7 +16,7 @@ from project import ROOT, output, require, tools
 SOURCE = ROOT / "clients/python"
 
 
-def build_wheel(binary: Path, platform: Platform, work: Path) -> Path:
+def build_wheel(binary: Path, notices: Path, platform: Platform, work: Path) -> Path:
     require("cargo", "maturin reads the version with it; install Rust")
     folder = work / "wheel"
     without_caches = shutil.ignore_patterns("__pycache__")
@@ -29,6 +29,9 @@ def build_wheel(binary: Path, platform: Platform, work: Path) -> Path:
     lines = [it for it in lines if it and not it.startswith("Tag:")]
     lines += [f"Tag: py3-none-{it}" for it in _platform_tags(binary, platform)]
     (metadata / "WHEEL").write_text("\n".join(lines) + "\n")
+    shutil.copy(notices, metadata / "licenses" / notices.name)
+    headers, _, description = (metadata / "METADATA").read_text().partition("\n\n")
+    (metadata / "METADATA").write_text(f"{headers}\nLicense-File: {notices.name}\n\n{description}")
     scripts = metadata.with_suffix(".data") / "scripts"
     scripts.mkdir(parents=True)
     shutil.copy(binary, scripts)

@@ -3,6 +3,8 @@
 import json
 import re
 import subprocess
+from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 
@@ -31,6 +33,34 @@ key=$(awslocal kms create-key --query KeyMetadata.KeyId --output text)
 awslocal kms create-alias --alias-name alias/orders --target-key-id "$key"
 awslocal kms encrypt --key-id alias/orders --plaintext 'not base64!'
 """
+
+
+@contextmanager
+def files_of(image):
+    root = Path(sh("podman", "image", "mount", image).strip())
+    try:
+        yield root
+    finally:
+        sh("podman", "image", "unmount", image)
+
+
+@pytest.mark.parametrize("tag", ["latest", "localstack", "moto", "local-kms"])
+def test_every_image_has_the_notices(drop_ins, tag):
+    with files_of(f"meridian:{tag}") as root:
+        assert "Apache License" in (root / "usr/share/doc/meridian/LICENSE").read_text()
+        assert "\naws-lc-sys " in (root / "usr/share/doc/meridian/THIRD-PARTY-NOTICES").read_text()
+
+
+def test_the_default_image_has_the_licences_of_its_libraries(image):
+    with files_of(image) as root:
+        packages = {"libgcc-s1" if "gcc" in it.name else "libc6" for it in root.rglob("*.so.*")}
+        assert "libc6" in packages
+        for package in packages:
+            docs = root / "usr/share/doc" / package
+            assert re.search(r"source package (glibc|gcc-\d+) \d", (docs / "SOURCE").read_text())
+            notice = (docs / "copyright").read_text()
+            texts = re.findall(r"usr/share/common-licenses/[\w.-]*\w", notice)
+            assert texts and all((root / it).is_file() for it in texts)
 
 
 def test_the_image_plays_the_demo_and_tests_a_command(image):

@@ -11,6 +11,7 @@ import pytest
 import maven
 from images import HEALTHY_S, online
 from machines import sh, wait
+from programs import program
 
 RECIPES = Path(__file__).with_name("recipes")
 # tests/containers/run gives the tests a /run of their own. The LocalStack modules mount this path.
@@ -49,18 +50,21 @@ def test_python(recipe):
 
 
 def test_javascript(recipe):
+    program("npm")
     recipe("javascript")
     online("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
     assert re.search(r"\bpass 2\b", sh("node", "--test"))
 
 
 def test_go(recipe):
+    program("go")
     recipe("go")
     online("go", "mod", "download")
     assert sh("go", "test", "-count=1", "-trimpath", "-vet=off", "-v").count("--- PASS") == 2
 
 
 def test_java(recipe):
+    program("mvn")
     recipe("java")
     # Surefire fetches its JUnit provider only when it runs tests, so it runs with none selected.
     online(*maven.command(Path.cwd(), "test", "-Dgroups=none"))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from install import APT, IS_CI, TARGET, is_installed, skip_reason, system_packages
+from install import IS_CI, TARGET
 
 MACOS = "aarch64-apple-darwin"
 # The conda-forge packages of each tool.
@@ -16,14 +16,6 @@ CONDA = {
     "actionlint": ["actionlint=1.7.12", "shellcheck=0.11.0"],
     # A standard library works only with the compiler of the same version.
     "rust-for-macos": ["rust=1.96.0", f"rust-std-{MACOS}=1.96.0"],
-}
-# The Debian packages of each program that tests/containers/run needs.
-FOR_CONTAINERS = {
-    "podman": ["podman", "aardvark-dns", "netavark"],
-    "runc": ["runc"],
-    "iptables": ["iptables"],
-    "mmdebstrap": ["mmdebstrap"],
-    **{name: APT[name] for name in ("unshare", "ip", "nft", "mvn")},
 }
 
 
@@ -45,11 +37,3 @@ def conda_tool(name: str) -> Path:
         subprocess.run(["micromamba", "create", *options, *CONDA[name]], check=True)
         stamp.touch()
     return prefix / "bin"
-
-
-def container_tools() -> None:
-    """Installs the missing system packages with CI=true, and skips the test otherwise."""
-    APT.update(FOR_CONTAINERS)
-    system_packages(list(FOR_CONTAINERS), allowed=False)
-    if missing := [skip_reason(it) for it in (*FOR_CONTAINERS, "go") if not is_installed(it)]:
-        unavailable("; ".join(missing))

@@ -13,7 +13,7 @@ from package_tools import MACOS, conda_tool
 WORKFLOW = ROOT / ".github/workflows/release.yml"
 
 
-def test_actionlint_accepts_the_workflow_and_the_action(newcomer):
+def test_actionlint_accepts_the_workflows_and_the_actions(newcomer):
     newcomer.add_to_path(conda_tool("actionlint"))
     # It checks an action when a workflow uses it.
     assert "uses: ./\n" in WORKFLOW.read_text()

@@ -39,9 +39,13 @@ APT = {
     "curl": ["curl"],
     "faketime": ["faketime"],
     "ip": ["iproute2"],
+    "iptables": ["iptables"],
+    "mmdebstrap": ["mmdebstrap", "debian-archive-keyring"],
     "mvn": ["maven", "default-jdk-headless"],
     "nft": ["nftables"],
     "openssl": ["openssl"],
+    "podman": ["podman", "aardvark-dns", "catatonit", "netavark"],
+    "runc": ["runc"],
     "shellcheck": ["shellcheck"],
     "tc": ["iproute2"],
     "unshare": ["util-linux"],
@@ -62,6 +66,8 @@ def skip_reason(name: str) -> str:
         return f"needs {name}: sudo apt-get install {' '.join(APT[name])}"
     if name == "namespaces":
         return "needs Linux namespaces: allow unprivileged user namespaces, or run as root"
+    if name == "root":
+        return "needs root on Linux, for podman in namespaces of its own"
     if name in ("node", "npm", "buf"):
         return f"needs {name}: install Node.js {NODE_MIN} or newer, or micromamba; then tests/run"
     if name in ("go", "gofmt"):

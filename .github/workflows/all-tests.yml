@@ -1,0 +1,31 @@
+# Every test, with the slow ones, the packages and the containers.
+name: All tests
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/test-tools
+      - name: Free disk space for the builds and images
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+      - name: Run all tests as root, which the container tests need
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" tests/run --all
+      - uses: actions/upload-artifact@v5
+        if: ${{ !cancelled() }}
+        with:
+          name: test-results
+          path: |
+            target/test-results/*.xml
+            target/nextest/all/junit.xml

@@ -7,7 +7,8 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / it) for it in ("sdk", "tooling")]
+TESTS = Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(TESTS / it) for it in ("sdk", "support", "tooling")]
 
 from cluster import binary  # noqa: E402
 from hunting import MISTAKES, PYTEST, Project, mistakes_in  # noqa: E402

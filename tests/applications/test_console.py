@@ -2,19 +2,16 @@
 
 import os
 import shutil
-import socket
 import subprocess
 import sys
-import time
-import urllib.error
-import urllib.request
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
-from cluster import ACCOUNT, AP, EU, POLL_S, START_S, US, Cluster, binary, started
+from cluster import ACCOUNT, AP, EU, US, Cluster, binary, started
+from node_processes import NodeProcesses, create_secrets
 from node_tests import run_node_tests
 from programs import node_modules, program
 from test_seed import allowing, write
@@ -86,43 +83,11 @@ def test_the_console_where_callers_have_to_prove_who_they_are(tmp_path: Path):
 @contextmanager
 def nodes(directory: Path, *regions: str) -> Iterator[tuple[str, subprocess.Popen]]:
     """A process for each region. Gives the endpoint of the first, and the last process."""
-    with ExitStack() as taken:
-        ports = [
-            taken.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in ("", *regions)
-        ]
-        door, *peers = (f"127.0.0.1:{it.getsockname()[1]}" for it in ports)
-    addresses = dict(zip(regions, peers, strict=True))
-    config = directory / "node.toml"
-    lists = (f'[[regions.{it}]]\nid = 1\naddress = "{at}"\n' for it, at in addresses.items())
-    config.write_text("".join(lists))
-    secrets = ("secrets", "create", "--dir", directory, "--regions", ",".join(regions))
-    subprocess.run([binary(), *secrets], check=True, capture_output=True, timeout=START_S)
-    with ExitStack() as running:
-        for region, address in addresses.items():
-            command = [
-                *(binary(), "node", "--config", config, "--region", region, "--node-id", "1"),
-                *("--listen", "127.0.0.1:0", "--peer-listen", address),
-                *(("--front-door", door) if region == regions[0] else ()),
-                *("--data-dir", directory / region),
-                *("--cluster-secret-file", directory / "cluster.key"),
-                *("--root-key-file", directory / f"{region}.key"),
-                *("--node-certificate-file", directory / f"{region}-node-1.pem"),
-            ]
-            process = running.enter_context(subprocess.Popen(command, stderr=subprocess.DEVNULL))
-            running.callback(process.terminate)
-        deadline = time.monotonic() + START_S
-        while not is_healthy(door):
-            assert time.monotonic() < deadline, "the cluster is not healthy"
-            time.sleep(POLL_S)
-        yield f"http://{door}", process
-
-
-def is_healthy(address: str) -> bool:
-    try:
-        with urllib.request.urlopen(f"http://{address}/health"):
-            return True
-    except urllib.error.URLError:
-        return False
+    secrets = create_secrets(directory / "secrets", *regions)
+    cluster = NodeProcesses(directory, dict.fromkeys(regions, 1), secrets)
+    cluster.config.write_text(cluster.config.read_text().replace("allow_chaos = true", ""))
+    with started(cluster):
+        yield cluster.endpoint, cluster.processes[regions[-1], 1]
 
 
 @pytest.mark.slow

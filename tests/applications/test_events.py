@@ -11,7 +11,8 @@ from pathlib import Path
 
 import boto3
 import pytest
-from cluster import ACCOUNT, EU, START_S, US, Cluster, started
+from cluster import ACCOUNT, EU, US, Cluster, started
+from launcher import START_S
 from test_console import nodes
 from test_seed import write
 

@@ -1,12 +1,12 @@
 """Replays that the console plays on a running cluster."""
 
 import json
-import time
 import urllib.request
 from collections.abc import Iterator
 
 import pytest
-from cluster import EU, POLL_S, START_S, US, Cluster, started
+from cluster import EU, US, Cluster, started
+from launcher import START_S, wait
 from test_events import Reader
 
 
@@ -24,11 +24,7 @@ def ask(method: str, url: str) -> dict:
 
 
 def end(endpoint: str) -> str:
-    deadline = time.monotonic() + START_S
-    while not (words := ask("GET", f"{endpoint}/playing")["end"]):
-        assert time.monotonic() < deadline, "the replay goes on"
-        time.sleep(POLL_S)
-    return words
+    return wait("the replay ends", lambda: ask("GET", f"{endpoint}/playing")["end"], START_S)
 
 
 def test_a_replay_with_aliases_goes_the_same_way_twice(endpoint: str):

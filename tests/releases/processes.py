@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import re
-import socket
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
@@ -19,6 +16,9 @@ from urllib.parse import urlencode
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
+
+import launcher
+from launcher import JSON_OUTPUT, Process, ReservedPorts, http_request, node_config, node_settings
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -78,16 +78,11 @@ class Cluster:
         headers: dict[str, str] | None = None,
         port: int | None = None,
     ) -> str:
-        connection = http.client.HTTPConnection("127.0.0.1", port or self.port, timeout=TIMEOUT_S)
-        try:
-            connection.request(method, path, body, headers or {})
-            response = connection.getresponse()
-            text = response.read().decode()
-        finally:
-            connection.close()
-        if response.status != 200:
-            raise CallFailed(f"{method} {path} {(body or '')[:300]}: {response.status} {text}")
-        return text
+        address = f"127.0.0.1:{port or self.port}"
+        status, text = http_request(address, TIMEOUT_S, method, path, body, headers or {})
+        if status != 200:
+            raise CallFailed(f"{method} {path} {(body or '')[:300]}: {status} {text.decode()}")
+        return text.decode()
 
     def signed(
         self,
@@ -141,37 +136,18 @@ class Cluster:
 
 
 @contextmanager
-def process(
-    program: Path, directory: Path, log: str, *arguments: str
-) -> Iterator[subprocess.Popen[bytes]]:
-    """Runs in the block, and is killed with SIGKILL at its end."""
-    with (directory / log).open("wb") as file:
-        started = subprocess.Popen(
-            [program, *arguments], cwd=directory, stdin=subprocess.DEVNULL, stdout=file, stderr=file
-        )
-    try:
-        yield started
-    finally:
-        started.kill()
-        started.wait()
-
-
-@contextmanager
 def up(
-    program: Path, directory: Path, *flags: str, waits_for_nodes: bool = True
+    program: Path, directory: Path, *flags: str, waits_for_nodes: bool = True, banner: bool = False
 ) -> Iterator[Cluster]:
-    """`meridian up`, with `directory` as its working directory."""
-    with process(program, directory, "up.log", "up", "--listen=127.0.0.1:0", *flags) as started:
-
-        def port() -> int:
-            printed = (directory / "up.log").read_text()
-            if started.poll() is not None:
-                raise RuntimeError(f"meridian up ended: {printed}")
-            found = re.search(r"AWS_ENDPOINT_URL_KMS=http://127.0.0.1:(\d+)", printed)
-            assert found and "\nready:" in printed, printed
-            return int(found[1])
-
-        cluster = Cluster(program, directory, wait_for(port))
+    """`meridian up`, with `directory` as its working directory. It ends with SIGKILL."""
+    arguments = ["--listen=127.0.0.1:0", *flags]
+    # Releases before 490d2475 only print a banner.
+    if not banner and "--output" in output(program, "up", "--help"):
+        arguments.append(JSON_OUTPUT)
+    logs = directory / "up.log", directory / "up-errors.log"
+    process, port = launcher.start_up(program, arguments, *logs)
+    with process:
+        cluster = Cluster(program, directory, port)
         if waits_for_nodes:
             cluster.wait_until_healthy()
         yield cluster
@@ -181,43 +157,20 @@ def create_secrets(program: Path, directory: Path) -> None:
     """Makes the key files that are missing, and new certificates."""
     for certificate in directory.glob("secrets/*.pem"):
         certificate.unlink()
-    regions = ",".join(REGIONS)
-    output(program, "secrets", "create", "--dir=secrets", "--regions", regions, cwd=directory)
+    launcher.create_secrets(program, directory / "secrets", REGIONS)
 
 
 def configure_nodes(directory: Path, extra_settings: dict[tuple[str, int], str]) -> None:
     """Writes a `*.toml` for each region and node ID. The first serves the cluster endpoint."""
-    peers = "".join(
-        f'\n[[regions.{region}]]\nid = {node}\naddress = "127.0.0.1:{4710 + index}"\n'
-        for index, (region, node) in enumerate(extra_settings)
-    )
-    for index, (region, node) in enumerate(extra_settings):
-        name, settings = f"{region}-node-{node}", extra_settings[region, node]
-        if (directory / f"secrets/{name}.pem").exists():
-            settings += f'node_certificate_file = "secrets/{name}.pem"\n'
-        if (directory / "seed.json").exists():
-            settings += 'seed_file = "seed.json"\n'
-        if index == 0:
-            settings += 'front_door = "127.0.0.1:4599"\n'
-        (directory / f"{name}.toml").write_text(
-            f'region = "{region}"\nnode_id = {node}\ndata_dir = "{name}"\n'
-            f'listen = "127.0.0.1:{4610 + index}"\npeer_listen = "127.0.0.1:{4710 + index}"\n'
-            'cluster_secret_file = "secrets/cluster.key"\n'
-            f'root_key_file = "secrets/{region}.key"\n'
-            f"allow_chaos = true\n{settings}{peers}"
-        )
-
-
-@contextmanager
-def reserved_port() -> Iterator[int]:
-    """A free port. On Linux a node can listen on it in the block, and nobody else is given it."""
-    with socket.socket() as holder:
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        port = holder.getsockname()[1]
-        if sys.platform != "linux":
-            holder.close()
-        yield port
+    peers = [(*it, f"127.0.0.1:{4710 + index}") for index, it in enumerate(extra_settings)]
+    for index, (region, node, address) in enumerate(peers):
+        name = f"{region}-node-{node}"
+        files = {"node_certificate_file": f"secrets/{name}.pem", "seed_file": "seed.json"}
+        own = {setting: it for setting, it in files.items() if (directory / it).exists()}
+        own |= {"listen": f"127.0.0.1:{4610 + index}", "peer_listen": address, "data_dir": name}
+        own |= {"front_door": "127.0.0.1:4599" if index == 0 else None, "allow_chaos": True}
+        config = node_config(peers, **node_settings(Path("secrets"), region, node, **own))
+        (directory / f"{name}.toml").write_text(extra_settings[region, node] + config)
 
 
 @contextmanager
@@ -226,13 +179,13 @@ def nodes(program: Path, directory: Path) -> Iterator[Cluster]:
     configurations = {it.stem: it.read_text() for it in sorted(directory.glob("*.toml"))}
     address = re.compile(r"127\.0\.0\.1:\d+")
     written = sorted({it for text in configurations.values() for it in address.findall(text)})
-    with ExitStack() as stack:
-        free = {old: stack.enter_context(reserved_port()) for old in written}
+    with closing(ReservedPorts()) as ports, ExitStack() as stack:
+        free = {old: ports.reserve() for old in written}
         for name, text in configurations.items():
             moved = address.sub(lambda it: f"127.0.0.1:{free[it[0]]}", text)
             (directory / f"{name}.running").write_text(moved)
-            arguments = ("node", f"--config={name}.running")
-            stack.enter_context(process(program, directory, f"{name}.log", *arguments))
+            command = [program, "node", f"--config={name}.running"]
+            stack.enter_context(Process(command, directory / f"{name}.log", cwd=directory))
         front_door = re.search(r'front_door = "(.*)"', "".join(configurations.values()))
         assert front_door
         cluster = Cluster(program, directory, free[front_door[1]])

@@ -11,7 +11,8 @@ import pytest
 
 import xks_proxy
 from frozen import PROGRAM, check_queries, check_reads, each_release, releases_with, unpack
-from processes import ACCOUNT, AP, EU, US, create_secrets, nodes, process, run, up, wait_for
+from launcher import Process
+from processes import ACCOUNT, AP, EU, US, create_secrets, nodes, run, up, wait_for
 from workload import MESSAGE, Workload, proxy_with_keys
 
 BACKUP = "backup-6ab203b"
@@ -114,7 +115,8 @@ def test_a_conversion_that_is_killed_loses_nothing_and_keeps_the_old_data(tmp_pa
     data = unpack("6ab203b", "up", tmp_path) / "data"
     before = digests(data)
     for moment in ("upgrade.tmp", f"upgrade.tmp/new/{US}/node-1/raft"):
-        with process(PROGRAM, tmp_path, "log", "up", "--listen=0", "--data-dir=data") as running:
+        command = [PROGRAM, "up", "--listen=0", "--data-dir=data"]
+        with Process(command, tmp_path / "log", cwd=tmp_path) as running:
             while not (data / moment).exists():
                 assert running.poll() is None and not (data / BACKUP).exists()
                 time.sleep(0.001)

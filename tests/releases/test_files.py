@@ -30,7 +30,7 @@ def test_a_scenario_passes_on_a_real_cluster(files):
 
 
 def test_the_seed_starts_a_cluster(files):
-    with up(PROGRAM, files, "--ephemeral", "--seed=seed.yaml", waits_for_nodes=False):
+    with up(PROGRAM, files, "--ephemeral", "--seed=seed.yaml", waits_for_nodes=False, banner=True):
         assert "2 keys" in (files / "up.log").read_text()
 
 

@@ -9,19 +9,17 @@ import json
 import os
 import re
 import subprocess
-import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from cluster import AP, EU, US, binary
+from launcher import STOP_S, Process, as_flags, create_secrets, http_request
+from launcher import node_config, node_settings, wait
 
 REGIONS = (US, EU, AP)
 CLIENTS, DOOR, PEERS = 4600, 4599, 4700
 DISK_BYTES = 64 << 20
 HEALTHY_S = 60.0
-END_S = 30.0
-POLL_S = 0.02
 # Entries that a node may be behind its leader under load.
 LAG_MAX = 20
 # Those that no run is too short for.
@@ -50,7 +48,7 @@ class Machine:
         self.log = directory / "logs" / self.name
         self.config = directory / f"{self.name}.toml"
         self._clock = directory / f"{self.name}.clock"
-        self.process: subprocess.Popen[bytes] | None = None
+        self.process: Process | None = None
 
     def __repr__(self) -> str:
         return self.name
@@ -77,11 +75,9 @@ class Machine:
         command = [
             *("ip", "netns", "exec", self.namespace, "env", f"LD_PRELOAD={faketime()}"),
             *(binary(), "node", "--config", self.config),
-            *("--region", self.region, "--node-id", str(self.id)),
+            *as_flags(node_settings(secrets, self.region, self.id)),
             *("--listen", f"{self.address}:{CLIENTS}", "--front-door", f"{self.address}:{DOOR}"),
             *("--peer-listen", f"{self.address}:{PEERS}", "--data-dir", self.data),
-            *("--cluster-secret-file", secrets / "cluster.key"),
-            *("--root-key-file", secrets / f"{self.region}.key"),
             *("--node-certificate-file", secrets / f"{self.region}-node-{self.id}.pem"),
         ]
         # Whoever runs the tests may have a cluster of their own.
@@ -93,10 +89,7 @@ class Machine:
         }
         if not self._clock.exists():
             self.move_clock("+0")
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+        self.process = Process(command, self.log, env=environment)
 
     def runs(self) -> bool:
         return self.process is not None and self.process.poll() is None
@@ -105,13 +98,12 @@ class Machine:
         """Ends the node as a crash would."""
         if self.process is not None:
             self.process.kill()
-            self.process.wait()
 
     def stop(self) -> None:
         """Asks the node to end, and waits until it has."""
-        self.ask_to_end().wait(END_S)
+        self.ask_to_end().wait(STOP_S)
 
-    def ask_to_end(self) -> subprocess.Popen[bytes]:
+    def ask_to_end(self) -> Process:
         assert self.process is not None
         self.process.terminate()
         return self.process
@@ -132,13 +124,8 @@ class Machine:
         return {name: int(value) for name, value in samples}
 
     def get(self, path: str, timeout_s: float = 5.0) -> tuple[int, str]:
-        connection = http.client.HTTPConnection(self.address, CLIENTS, timeout=timeout_s)
-        try:
-            connection.request("GET", path)
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-        finally:
-            connection.close()
+        status, body = http_request(f"{self.address}:{CLIENTS}", timeout_s, "GET", path)
+        return status, body.decode()
 
     def is_healthy(self) -> bool:
         """Whether it says that every region has a leader."""
@@ -181,8 +168,7 @@ class Machines:
         """Sets all machines up, and starts their nodes."""
         (self.directory / "logs").mkdir()
         sh("ip", "address", "add", f"{self.network}.0.1/16", "dev", "switch")
-        secrets = ("--dir", self.directory / "secrets", "--regions", ",".join(REGIONS))
-        sh(binary(), "secrets", "create", *secrets)
+        create_secrets(binary(), self.directory / "secrets", REGIONS)
         for machine in self.all:
             machine.connect()
             machine.config.write_text(self.config())
@@ -190,16 +176,9 @@ class Machines:
 
     def config(self) -> str:
         """The configuration that all nodes share."""
-        lines = [
-            "public = true",
-            "compaction_entries = 200",
-            "compaction_keep_entries = 50",
-            f'record_dir = "{self.record}"',
-        ]
-        for it in self.all:
-            address = f"{it.address}:{PEERS}"
-            lines += [f"[[regions.{it.region}]]", f"id = {it.id}", f'address = "{address}"']
-        return "\n".join(lines) + "\n"
+        peers = [(it.region, it.id, f"{it.address}:{PEERS}") for it in self.all]
+        compaction = {"compaction_entries": 200, "compaction_keep_entries": 50}
+        return node_config(peers, public=True, record_dir=self.record, **compaction)
 
     def start_all(self) -> None:
         """Starts what does not run, and waits until every region has a leader and all its nodes."""
@@ -245,12 +224,3 @@ def sh(*command: Any) -> str:
 
 def faketime() -> str:
     return glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
-
-
-def wait(what: str, read: Callable[[], Any], within_s: float) -> Any:
-    """Reads until there is something."""
-    deadline = time.monotonic() + within_s
-    while not (value := read()):
-        assert time.monotonic() < deadline, f"not within {within_s} s: {what}"
-        time.sleep(POLL_S)
-    return value

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import os
-import re
 import subprocess
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -20,16 +17,11 @@ from botocore.config import Config
 from botocore.credentials import Credentials
 
 import produced
+from launcher import JSON_OUTPUT, Process, http_request, start_up
 
 ACCOUNT = "111122223333"
 US, EU, AP, SA = "us-east-1", "eu-west-1", "ap-southeast-2", "sa-east-1"
-START_S = 60.0
-STOP_S = 30.0
 CALL_S = 30.0
-POLL_S = 0.05
-
-# What `meridian up` prints for the AWS clients.
-ENDPOINT = re.compile(rb"^export AWS_ENDPOINT_URL_KMS=https?://127\.0\.0\.1:(\d+)$", re.MULTILINE)
 
 
 def binary() -> Path:
@@ -48,7 +40,8 @@ def binary() -> Path:
 class Cluster:
     """`meridian up --ephemeral` with one front door for all its regions; with
     `record` it writes its history there, with `data` it keeps its data there;
-    with a `seed` it begins with what that describes; `flags` are more flags of `up`."""
+    with a `seed` it begins with what that describes; `flags` are more flags of `up`.
+    With `banner` it prints its output for people instead of JSON."""
 
     def __init__(
         self,
@@ -59,7 +52,9 @@ class Cluster:
         data: Path | None = None,
         seed: Path | None = None,
         flags: tuple[str, ...] = (),
+        banner: bool = False,
     ) -> None:
+        self.banner = banner
         self.seed = seed
         # The access key with which commands and pages are asked, where callers have to sign.
         self.administrator: tuple[str, str] | None = None
@@ -74,7 +69,7 @@ class Cluster:
         self._directory = directory
         self._printed = directory / "stdout"
         self._log = directory / "stderr"
-        self._process: subprocess.Popen[bytes] | None = None
+        self._process: Process | None = None
         self._clients: dict[tuple[str | None, ...], Any] = {}
 
     @property
@@ -92,26 +87,14 @@ class Cluster:
             *("--nodes-per-region", str(self.nodes_per_region)),
             *(["--ephemeral"] if self.data is None else []),
             *(word for flag, path in given.items() if path for word in (flag, str(path))),
+            *([] if self.banner else [JSON_OUTPUT]),
             *self.flags,
         ]
 
     def start(self) -> None:
         """Starts it and waits until it says that it is ready."""
-        command = [str(binary()), "up", "--listen", "0", *self.flags_of_up()]
-        with self._printed.open("wb") as printed, self._log.open("wb") as log:
-            self._process = subprocess.Popen(
-                command, cwd=self._directory, stdin=subprocess.DEVNULL, stdout=printed, stderr=log
-            )
-        deadline = time.monotonic() + START_S
-        while b"\nready:" not in self.printed:
-            exit_code = self._process.poll()
-            if exit_code is not None:
-                raise RuntimeError(f"meridian ended with {exit_code}:\n{self._last_words()}")
-            if time.monotonic() > deadline:
-                self.stop()
-                raise RuntimeError(f"not ready after {START_S} s:\n{self._last_words()}")
-            time.sleep(POLL_S)
-        self.port = int(ENDPOINT.search(self.printed).group(1))
+        flags = ["--listen", "0", *self.flags_of_up()]
+        self._process, self.port = start_up(binary(), flags, self._printed, self._log)
 
     @property
     def printed(self) -> bytes:
@@ -120,22 +103,13 @@ class Cluster:
 
     def stop(self) -> None:
         """Asks the process to end, and ends it if it does not."""
-        if self._process is None:
-            return
-        self._process.terminate()
-        try:
-            self._process.wait(STOP_S)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
-        self._process = None
+        if self._process is not None:
+            self._process.stop()
 
     def kill(self) -> None:
         """Ends the process at once."""
         if self._process is not None:
             self._process.kill()
-            self._process.wait()
-            self._process = None
 
     def kms(
         self,
@@ -202,14 +176,9 @@ class Cluster:
     def http(self, method: str, path: str, document: Any = None) -> tuple[int, bytes]:
         """A request of the administrator to the front door, with a JSON body if there is one."""
         self.injects |= isinstance(document, dict) and "refuse" in document
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=CALL_S)
-        try:
-            body = None if document is None else json.dumps(document)
-            connection.request(method, path, body, self._signed(method, path, body))
-            response = connection.getresponse()
-            return response.status, response.read()
-        finally:
-            connection.close()
+        body = None if document is None else json.dumps(document)
+        headers = self._signed(method, path, body)
+        return http_request(self.address, CALL_S, method, path, body, headers)
 
     def _signed(self, method: str, path: str, body: str | None) -> dict[str, str]:
         if not self.administrator:
@@ -233,9 +202,6 @@ class Cluster:
             yield fault_id
         finally:
             self.http("DELETE", f"/chaos/faults/{fault_id}")
-
-    def _last_words(self) -> str:
-        return self._log.read_text(errors="replace")[-4000:]
 
 
 @contextmanager

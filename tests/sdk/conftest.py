@@ -47,7 +47,7 @@ def encrypted(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """A cluster that also speaks HTTPS, for the tests of one file."""
     directory = tmp_path_factory.mktemp("encrypted")
     flags = ("--tls",)
-    with started(Cluster(directory, (US, EU), nodes_per_region=1, flags=flags)) as cluster:
+    with started(Cluster(directory, (US, EU), 1, flags=flags, banner=True)) as cluster:
         yield cluster
 
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
 from calls import eventually
-from cluster import STOP_S, Cluster, binary
-from node_processes import ReservedPorts, meridian
+from cluster import Cluster, binary
+from launcher import STOP_S, Process, ReservedPorts, create_secrets, node_config, node_settings
+from node_processes import meridian
 
 NODES_MAX = 5
 
@@ -35,31 +35,24 @@ class Node(Cluster):
     def configure(self, listed: Iterable[Node], **settings: str | bool) -> Node:
         """Writes its configuration, which lists these nodes at their present addresses."""
         settings = {
-            "region": self.region,
-            "node_id": self.id,
+            **node_settings(Path("secrets"), self.region, self.id),
             "listen": self.listen,
             "front_door": self.address,
             "peer_listen": self.peer_address,
             "data_dir": str(self.data_dir),
-            "cluster_secret_file": "secrets/cluster.key",
-            "root_key_file": f"secrets/{self.region}.key",
             "node_certificate_file": f"secrets/{self.region}-node-{self.id}.pem",
             "audit_file": str(self.files / "audit.jsonl"),
             "allow_chaos": True,
             "fsync": "process-crash",
         } | settings
-        lines = [f"{name} = {json.dumps(value)}" for name, value in settings.items()]
-        for it in listed:
-            lines.append(f'[[regions.{it.region}]]\nid = {it.id}\naddress = "{it.peer_address}"')
-        (self.files / "node.toml").write_text("\n".join(lines) + "\n")
+        peers = [(it.region, it.id, it.peer_address) for it in listed]
+        (self.files / "node.toml").write_text(node_config(peers, **settings))
         return self
 
     def spawn(self) -> None:
         command = [binary(), "node", "--config", self.files / "node.toml"]
-        with (self.files / "log").open("wb") as log:
-            self._process = subprocess.Popen(
-                command, cwd=self._directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+        (self.files / "log").write_text("")
+        self._process = Process(command, self.files / "log", cwd=self._directory)
 
     def start(self) -> None:
         start(self)
@@ -68,9 +61,8 @@ class Node(Cluster):
         """Waits for a node that refuses to start."""
         return self._process.wait(STOP_S)
 
-    def is_listening(self) -> bool:
-        assert self._process.poll() is None, self.log
-        return "serves clients" in self.log
+    def wait_until_listening(self) -> None:
+        self._process.wait_until(lambda: "serves clients" in self.log)
 
     def wipe(self) -> None:
         self.kill()
@@ -106,7 +98,7 @@ def start(*nodes: Node) -> None:
     for node in nodes:
         node.spawn()
     for node in nodes:
-        eventually(node.is_listening, True)
+        node.wait_until_listening()
 
 
 def wait_until_ready(*nodes: Node) -> None:
@@ -127,9 +119,8 @@ class Processes:
         self._ports = ReservedPorts()
 
     def create_secrets(self, directory: str, *regions: str) -> None:
-        flags = ("--regions", ",".join(regions), "--nodes-per-region", str(NODES_MAX))
-        created = meridian("secrets", "create", "--dir", self.directory / directory, *flags)
-        assert created.returncode == 0, created.stderr
+        size = f"--nodes-per-region={NODES_MAX}"
+        create_secrets(binary(), self.directory / directory, regions, size)
 
     def free_port(self) -> int:
         return self._ports.reserve()

@@ -13,7 +13,8 @@ import urllib.request
 import pytest
 
 from calls import create_key, error_code, eventually
-from cluster import CALL_S, ENDPOINT, US, Cluster, binary, started
+from cluster import CALL_S, US, Cluster, binary, started
+from launcher import ENDPOINT
 from wire import authorization
 
 SHOP, ADMIN = "http://localhost:3000", "https://admin.example.com"
@@ -27,7 +28,7 @@ SECRET = "value-that-is-never-printed"
 
 @contextlib.contextmanager
 def emulating(directory, name, *flags, **variables):
-    cluster = Cluster(directory, (US,), 1, flags=(f"--emulate={name}", *flags))
+    cluster = Cluster(directory, (US,), 1, flags=(f"--emulate={name}", *flags), banner=True)
     with contextlib.ExitStack() as stack:
         with pytest.MonkeyPatch.context() as patch:
             for variable, value in variables.items():

@@ -26,7 +26,9 @@ def key(number: int) -> dict:
 
 def cluster_with(directory: Path, keys: list[dict]) -> Cluster:
     (directory / "seed.json").write_text(json.dumps({"version": 1, "keys": keys}))
-    return Cluster(directory, (US, EU), 1, data=directory / "data", seed=directory / "seed.json")
+    return Cluster(
+        directory, (US, EU), 1, data=directory / "data", seed=directory / "seed.json", banner=True
+    )
 
 
 def aliases_in(cluster: Cluster, region: str) -> dict[str, str]:

@@ -57,7 +57,7 @@ def capped(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         resource.prlimit(pid, resource.RLIMIT_AS, (cap, cap))
         yield cluster
         assert cluster.get("/health")[0] == 200
-        assert "panicked" not in cluster._last_words()
+        assert "panicked" not in cluster._log.read_text()
 
 
 @pytest.mark.parametrize(

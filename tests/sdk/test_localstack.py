@@ -21,7 +21,8 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from calls import create_key, encrypt, error_code, eventually
-from cluster import CALL_S, ENDPOINT, EU, US, Cluster, binary, started
+from cluster import CALL_S, EU, US, Cluster, binary, started
+from launcher import ENDPOINT
 
 ID = "00000000-0000-4000-8000-00000000002a"
 MRK = "mrk-" + "0" * 30 + "2a"
@@ -31,7 +32,8 @@ EFFECTS = "/_localstack/chaos/effects"
 
 @pytest.fixture(scope="module")
 def running(tmp_path_factory):
-    with started(Cluster(tmp_path_factory.mktemp("localstack"), (US, EU), 1)) as cluster:
+    directory = tmp_path_factory.mktemp("localstack")
+    with started(Cluster(directory, (US, EU), 1, banner=True)) as cluster:
         cluster.injects = True
         yield cluster
 

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from calls import eventually, key_state, new_material
-from cluster import ACCOUNT, EU, STOP_S, US
+from cluster import ACCOUNT, EU, US
+from launcher import STOP_S
 from programs import environment, output, program
 
 pytestmark = pytest.mark.slow

@@ -7,8 +7,9 @@ from contextlib import contextmanager
 import pytest
 
 from calls import eventually
-from cluster import EU, STOP_S, US
+from cluster import EU, US
 from key_set import KeySet
+from launcher import STOP_S
 from programs import environment, output, program
 
 pytestmark = pytest.mark.slow

@@ -26,7 +26,8 @@ def drop_ins(image: str) -> None:
     build("--all")
 
 
-@pytest.fixture(scope="session")
+# Not for the whole run: the pod of test_kubernetes.py publishes the same port.
+@pytest.fixture(scope="module")
 def containers(image: str) -> Iterator[Containers]:
     """Three regions of three containers. Clients work all the time. At the end, all that they were
     answered is there, in every region."""

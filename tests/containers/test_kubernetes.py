@@ -22,8 +22,6 @@ from machines import sh, wait
 MANIFEST = FOLDER.parent / "kubernetes/meridian.yaml"
 GUIDE = FOLDER.parents[1] / "docs/guide/deployment.md"
 SERVICE = "meridian.team.svc.cluster.local:4599"
-POD = "meridian-pod-0"
-CONTAINER = f"{POD}-meridian"
 ACCESS_KEY = ("AKIATEAM", "replace-this-secret")
 
 
@@ -53,6 +51,15 @@ def test_the_service_leads_to_the_pod():
     assert container["ports"] == [{"name": port["targetPort"], "containerPort": 4599}]
 
 
+def pod_name() -> str:
+    """podman derives it from the Deployment's name, with a suffix of its choice."""
+    return sh("podman", "pod", "ps", "--filter=name=meridian-pod", "--format={{.Name}}").strip()
+
+
+def container_name() -> str:
+    return f"{pod_name()}-meridian"
+
+
 def play(directory: Path, seed: str, *kinds: str) -> None:
     """podman 4.3 does not decode the files of a Secret, so the seed file is in a ConfigMap."""
     name, documents = {"name": "meridian-seed"}, resources()
@@ -75,12 +82,12 @@ def played(directory: Path, seed: str) -> Iterator[None]:
         yield
     finally:
         print(log())
-        sh("podman", "pod", "rm", "--force", "--ignore", POD)
+        sh("podman", "pod", "rm", "--force", "--ignore", pod_name())
         sh("podman", "volume", "rm", "--force", "meridian-seed", "meridian-data")
 
 
 def log() -> str:
-    logs = subprocess.run(["podman", "logs", CONTAINER], capture_output=True, text=True)
+    logs = subprocess.run(["podman", "logs", container_name()], capture_output=True, text=True)
     return logs.stdout + logs.stderr
 
 
@@ -100,7 +107,7 @@ def probes_pass() -> bool:
     if status(container["readinessProbe"]["httpGet"]["path"]) != 200:
         return False
     for probe in ("startupProbe", "livenessProbe"):
-        sh("podman", "exec", CONTAINER, *container[probe]["exec"]["command"])
+        sh("podman", "exec", container_name(), *container[probe]["exec"]["command"])
     return True
 
 
@@ -120,14 +127,14 @@ def kms(region: str, access_key: tuple[str, str] = ACCESS_KEY):
 def meridian(*arguments: str) -> str:
     names = ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
     variables = [f"--env={name}={value}" for name, value in zip(names, ACCESS_KEY, strict=True)]
-    return sh("podman", "exec", *variables, CONTAINER, "/meridian", *arguments)
+    return sh("podman", "exec", *variables, container_name(), "/meridian", *arguments)
 
 
 def test_the_pod_serves_a_team_and_keeps_its_keys(image, tmp_path):
     [seed] = re.findall(r"^```yaml\n(# seed.yaml\n.*?)^```$", GUIDE.read_text(), re.M | re.S)
     with played(tmp_path, seed):
         wait("the probes pass", probes_pass, HEALTHY_S)
-        assert sh("podman", "top", CONTAINER, "huser").split()[1:] == ["65532"]
+        assert sh("podman", "top", container_name(), "huser").split()[1:] == ["65532"]
         key = kms(US).create_key()["KeyMetadata"]["KeyId"]
         ciphertext = kms(US).encrypt(KeyId=key, Plaintext=b"kept")["CiphertextBlob"]
         with pytest.raises(ClientError, match="UnrecognizedClient"):
@@ -139,7 +146,7 @@ def test_the_pod_serves_a_team_and_keeps_its_keys(image, tmp_path):
         assert status("/health") == 503 and probes_pass()
         meridian("chaos", "heal")
 
-        sh("podman", "pod", "rm", "--force", POD)
+        sh("podman", "pod", "rm", "--force", pod_name())
         sh("podman", "volume", "rm", "meridian-seed")
         # What the kubelet does for fsGroup before it starts a pod.
         volume = sh("podman", "volume", "inspect", "--format={{.Mountpoint}}", "meridian-data")

@@ -1,4 +1,4 @@
-"""Imported rotation from every client, under every profile and fault. See docs/contributing/testing.md."""
+"""Imported rotation for every client, profile and fault. See docs/contributing/testing.md."""
 
 import pytest
 

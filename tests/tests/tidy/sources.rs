@@ -23,7 +23,7 @@ const MACHINE_PATHS: [&str; 4] = [
 /// registry's index in the lock file,
 /// this machine and places that cannot exist. Everything else is somebody's own
 /// mirror or a link that will rot.
-const HOSTS: [&str; 12] = [
+const HOSTS: [&str; 14] = [
     "127.0.0.1",
     // The namespace of AWS's claims in web identity tokens.
     "aws.amazon.com",
@@ -34,6 +34,9 @@ const HOSTS: [&str; 12] = [
     "json-schema.org",
     // The `$schema` of SARIF, which code scanning requires.
     "json.schemastore.org",
+    // These two are in a copyright notice that packages must copy unchanged.
+    "opensource.org",
+    "rust-lang.org",
     "rustsec.org",
     "sts.amazonaws.com",
     "www.apache.org",

@@ -11,7 +11,7 @@ from cluster import EU, US
 from containers import Containers, NearClient, compose
 from machines import sh, wait
 
-IMAGE_BYTES = 40_000_000
+IMAGE_BYTES = 55_000_000
 HEARS_S = 30.0
 # A region finds another leader within this time. A container that has just started knows no address
 # yet, and the system gives a silent name server five seconds.

@@ -187,6 +187,12 @@ def test_no_key_is_absent_from_a_running_cluster_just_because_it_was_not_read(
     )
 
 
+def test_the_demo_on_a_running_cluster_needs_no_temporary_directory(tmp_path, monkeypatch):
+    with started(Cluster(tmp_path, ("us-east-1", "eu-west-1", "ap-southeast-2"), 1)) as cluster:
+        monkeypatch.setenv("TMPDIR", str(tmp_path / "missing"))
+        assert "PENDING_ROTATION" in cluster.command("demo", "rotation")
+
+
 def test_repeated_probes_are_one_line(service):
     timeline = [{"step": "traffic", "every": "10ms", "times": 32, "probe": {"command": ["false"]}}]
     (service.directory / "s.yaml").write_text(

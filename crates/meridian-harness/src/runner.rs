@@ -136,10 +136,16 @@ impl Runner<'_> {
         faults.keeps_foreign_faults = self.earlier_profile.is_some();
         faults.add_cluster(cluster.clone()).await?;
         drop(faults);
-        let directory = tempfile::tempdir().context("creating a temporary directory")?;
-        let mut env = match self.plan.app.real_aws {
-            true => AppEnv::with_real_aws(cluster.client.endpoint()),
-            false => AppEnv::isolated(cluster.client.endpoint(), directory.path(), None)?,
+        let directory = self
+            .may_run_commands()
+            .then(tempfile::tempdir)
+            .transpose()
+            .context("creating a temporary directory")?;
+        let endpoint = cluster.client.endpoint();
+        let mut env = match &directory {
+            None => AppEnv::with_test_credentials(endpoint),
+            Some(_) if self.plan.app.real_aws => AppEnv::with_real_aws(endpoint),
+            Some(directory) => AppEnv::isolated(endpoint, directory.path(), None)?,
         };
         env.set_default_region(&self.plan.scenario.topology.regions);
         if let Target::Shared {
@@ -241,6 +247,11 @@ impl Runner<'_> {
         judged
     }
 
+    /// The demo and the console's replays do not, so they work on a read-only file system.
+    fn may_run_commands(&self) -> bool {
+        !matches!(self.plan.target, Target::Running(_))
+    }
+
     fn set_activity(&self, activity: &str) {
         let steps = self.plan.scenario.timeline.len();
         self.control.state.set_activity(activity, steps);
@@ -310,7 +321,10 @@ impl Runner<'_> {
         held: HeldCalls,
         stalled: impl Future<Output = ()>,
     ) -> anyhow::Result<TimelineResult> {
-        let _plugins = install_python_plugins(&mut env)?;
+        let _plugins = self
+            .may_run_commands()
+            .then(|| install_python_plugins(&mut env))
+            .transpose()?;
         let shared = self.faults.lock().await.cluster(0);
         let names = self.plan.scenario.topology.regions.iter();
         let regions = names.map(|name| shared.client.region(name));

@@ -131,10 +131,12 @@ timeline:
 """
 
 USES_ITS_KEY = """
-import boto3, os
+import boto3, os, time
 from botocore.config import Config
 patient = Config(retries={"mode": "standard", "max_attempts": 12})
 kms = boto3.client("kms", region_name="eu-west-1", config=patient)
+# A random backoff can end just as the fault does, which leaves no time to recover.
+kms.meta.events.register("needs-retry", lambda response, **_: time.sleep(3 * ("Error" in response[1])))
 made = kms.encrypt(KeyId="alias/orders", Plaintext=b"hi")
 assert os.environ["MERIDIAN_KEY_ORDERS"] in made["KeyId"]
 """

@@ -30,7 +30,8 @@ impl fmt::Display for Stuck {
 }
 
 impl Entrances {
-    pub(crate) fn new(clients: Vec<Client>) -> Entrances {
+    /// Uses these clients in turn.
+    pub fn new(clients: Vec<Client>) -> Entrances {
         Entrances {
             clients,
             next: AtomicUsize::new(0),

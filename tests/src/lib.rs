@@ -1,6 +1,5 @@
-//! What the tests of whole clusters share: a cluster of real processes, started
-//! and ended through `deploy/local/cluster` as a person would, and clients that
-//! call it over gRPC.
+//! What the tests of whole clusters share: a cluster of real processes, and
+//! clients that call it over gRPC.
 //!
 //! A test that fails keeps the cluster's directory, with the log of every node,
 //! and says where it is.
@@ -16,7 +15,6 @@ mod key_files;
 mod local_cluster;
 mod needle;
 mod node_name;
-mod node_processes;
 mod ports;
 mod relays;
 
@@ -30,4 +28,3 @@ pub use key_files::{key_file, region_vault};
 pub use local_cluster::LocalCluster;
 pub use needle::{Find, Needle, search};
 pub use node_name::{NodeName, REGIONS};
-pub use node_processes::NodeProcesses;

@@ -1,65 +1,260 @@
-//! `LocalCluster`: nine processes, run by `deploy/local/cluster` in a directory
-//! and on ports of their own.
+//! `LocalCluster`: configures, starts and stops `meridian node` processes, for tests and benchmarks.
+//!
+//! Each node has its own configuration file, which lists the nodes that existed when it was written.
 
+mod requests;
+
+use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use meridian_proto::v1::chaos_client::ChaosClient;
-use meridian_proto::v1::{AddFaultRequest, ClearFaultsRequest, Fault};
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::binary::binary;
-use crate::client::Client;
-use crate::entrances::Entrances;
 use crate::eventually::eventually;
-use crate::gauges::Gauges;
-use crate::http;
 use crate::node_name::{NodeName, REGIONS};
-use crate::ports::PortBlock;
+use crate::ports::{ID_MAX, PortBlock};
 use crate::relays::Relays;
 
-/// How long a cluster may take to find all its leaders.
-const HEALTHY_WITHIN: Duration = Duration::from_secs(60);
+/// How long nodes may take to start, elect a leader or stop.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A cluster of real processes. They are killed when this is dropped.
+/// The processes are killed when this is dropped.
 pub struct LocalCluster {
-    directory: Option<TempDir>,
+    program: PathBuf,
+    directory: TempDir,
     ports: PortBlock,
-    settings: Vec<(String, OsString)>,
-    addresses: BTreeMap<NodeName, Addresses>,
+    /// Environment variables of the nodes.
+    settings: Vec<(String, String)>,
+    peer_ports: RefCell<BTreeMap<NodeName, u16>>,
+    processes: RefCell<BTreeMap<NodeName, Child>>,
     relays: Option<Relays>,
 }
 
-/// Where one node listens.
-struct Addresses {
-    clients: String,
-    front_door: Option<String>,
-}
-
 impl LocalCluster {
-    /// Starts all nodes, with more environment variables for the script and the
-    /// nodes, and waits until every region has a leader.
+    /// Reserves a directory and ports for the binary under test.
+    pub fn new(settings: &[(&str, &str)]) -> LocalCluster {
+        let directory = TempDir::with_prefix("meridian-").expect("a directory can be made");
+        LocalCluster::of_program(binary(), directory, settings)
+    }
+
+    /// Reserves ports for any `meridian` program.
+    pub fn of_program(program: PathBuf, directory: TempDir, settings: &[(&str, &str)]) -> Self {
+        let owned = |&(name, value): &(&str, &str)| (name.into(), value.into());
+        LocalCluster {
+            program,
+            directory,
+            ports: PortBlock::take(),
+            settings: settings.iter().map(owned).collect(),
+            peer_ports: RefCell::default(),
+            processes: RefCell::default(),
+            relays: None,
+        }
+    }
+
+    /// Starts nine nodes, and waits until every region has a leader.
     pub async fn start(settings: &[(&str, &str)]) -> LocalCluster {
+        LocalCluster::new(settings).launch(NodeName::all()).await
+    }
+
+    /// The same, and records every message between two nodes.
+    pub async fn start_overheard(settings: &[(&str, &str)]) -> LocalCluster {
         let mut cluster = LocalCluster::new(settings);
-        cluster.script(&["start"]).await;
-        cluster.learn_addresses().await;
+        let secrets = cluster.directory().join("secrets");
+        cluster.relays = Some(Relays::start(&cluster.ports, &secrets));
+        cluster.launch(NodeName::all()).await
+    }
+
+    /// Starts one of three regions, and waits until it has a leader.
+    pub async fn start_only(region: &'static str, settings: &[(&str, &str)]) -> LocalCluster {
+        let cluster = LocalCluster::new(settings);
+        cluster.configure(NodeName::all()).await;
+        cluster.start_and_wait(NodeName::of(region)).await;
+        cluster.leader(region).await;
         cluster
     }
 
-    /// The same with every message between two nodes kept.
-    pub async fn start_overheard(settings: &[(&str, &str)]) -> LocalCluster {
-        let settings = [settings, &[("MERIDIAN_LOCAL_RELAYS", "1")]].concat();
-        let mut cluster = LocalCluster::new(&settings);
-        cluster.relays = Some(Relays::start(
-            cluster.ports.first(),
-            &cluster.directory().join("secrets"),
-        ));
-        cluster.script(&["start"]).await;
-        cluster.learn_addresses().await;
+    /// Starts one of nine nodes, which cannot be elected.
+    pub async fn start_alone(node: NodeName, settings: &[(&str, &str)]) -> LocalCluster {
+        let cluster = LocalCluster::new(settings);
+        cluster.configure(NodeName::all()).await;
+        cluster.start_and_wait([node]).await;
         cluster
+    }
+
+    /// Starts a cluster of just these nodes, and waits until each reports it healthy.
+    pub async fn launch(self, nodes: impl IntoIterator<Item = NodeName>) -> LocalCluster {
+        let nodes: Vec<NodeName> = nodes.into_iter().collect();
+        self.configure(nodes.clone()).await;
+        self.start_nodes(nodes.clone());
+        for node in nodes {
+            self.wait_until_back(node).await;
+        }
+        self
+    }
+
+    async fn configure(&self, nodes: impl IntoIterator<Item = NodeName>) {
+        let regions = REGIONS.join(",");
+        let create =
+            format!("secrets create --dir secrets --regions {regions} --nodes-per-region {ID_MAX}");
+        self.run(&create).await.expect("secrets can be created");
+        std::fs::create_dir(self.directory().join("log")).expect("a directory can be made");
+        let ports = nodes.into_iter().map(|it| (it, self.ports.peer(it)));
+        self.peer_ports.borrow_mut().extend(ports);
+        for node in self.peer_ports.borrow().keys() {
+            self.write_config(*node, false);
+        }
+    }
+
+    fn write_config(&self, node: NodeName, joins: bool) {
+        let NodeName { region, id } = node;
+        let mut lines = vec![
+            format!("region = {region:?}\nnode_id = {id}\njoins = {joins}\nallow_chaos = true"),
+            format!("listen = {:?}", self.address(node)),
+            format!("peer_listen = {:?}", self.peer_address(node)),
+            format!("data_dir = {:?}", self.data_dir(node)),
+            "cluster_secret_file = 'secrets/cluster.key'".to_owned(),
+            format!("root_key_file = 'secrets/{region}.key'"),
+            format!("node_certificate_file = 'secrets/{region}-node-{id}.pem'"),
+        ];
+        if id == 1 {
+            lines.push(format!("front_door = {:?}", self.front_door(region)));
+        }
+        for (&peer @ NodeName { region, id }, &port) in &*self.peer_ports.borrow() {
+            let relay = self.relays.as_ref().map(|_| self.ports.relay(peer));
+            let at = loopback(relay.unwrap_or(port));
+            lines.push(format!("[[regions.{region}]]\nid = {id}\naddress = {at:?}"));
+        }
+        std::fs::write(self.config_file(node), lines.join("\n")).expect("the file can be written");
+    }
+
+    /// Sets an environment variable for the nodes that start from now on.
+    pub fn set(&mut self, name: &str, value: &str) {
+        self.settings.push((name.into(), value.into()));
+    }
+
+    /// Starts those of the nodes that do not run, and does not wait until they serve.
+    pub fn start_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
+        let mut processes = self.processes.borrow_mut();
+        for node in nodes {
+            processes.entry(node).or_insert_with(|| self.spawn(node));
+        }
+    }
+
+    /// The same, and waits until each responds.
+    pub async fn start_and_wait(&self, nodes: impl IntoIterator<Item = NodeName>) {
+        let nodes: Vec<NodeName> = nodes.into_iter().collect();
+        self.start_nodes(nodes.clone());
+        for node in nodes {
+            let look = async || self.gauges(node).await;
+            eventually(&format!("{node} responds"), TIMEOUT, look, Option::is_some).await;
+        }
+    }
+
+    /// Starts a new or killed node at a new peer address, which is returned. Another node may have
+    /// had that address before. No other node's configuration changes.
+    pub async fn start_at_new_address(&self, node: NodeName) -> String {
+        let is_free = |port: &u16| !self.peer_ports.borrow().values().any(|it| it == port);
+        let port = std::iter::repeat_with(|| self.ports.random_spare()).find(is_free);
+        let port = port.expect("the search has no end");
+        self.peer_ports.borrow_mut().insert(node, port);
+        self.write_config(node, true);
+        self.start_and_wait([node]).await;
+        self.peer_address(node)
+    }
+
+    fn spawn(&self, node: NodeName) -> Child {
+        let mut log = OpenOptions::new();
+        let log = log.create(true).append(true).open(self.log_file(node));
+        let log = log.expect("the log can be opened");
+        self.command(&self.program)
+            .args(["node", "--config"])
+            .arg(self.config_file(node))
+            .envs(self.settings.clone())
+            .stdout(log.try_clone().expect("a file can be shared"))
+            .stderr(log)
+            .spawn()
+            .expect("the binary can be run")
+    }
+
+    /// Sends `SIGKILL` to those of the nodes that run, and waits for their exit.
+    pub fn kill_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
+        for node in self.signal(nodes, Signal::KILL) {
+            let process = self.processes.borrow_mut().remove(&node);
+            process.expect("it ran").wait().expect("it is a child");
+        }
+    }
+
+    /// Sends `SIGTERM` to those of the nodes that run, which must exit with success.
+    pub async fn stop_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
+        for node in self.signal(nodes, Signal::TERM) {
+            let look = async || {
+                self.processes
+                    .borrow_mut()
+                    .get_mut(&node)?
+                    .try_wait()
+                    .ok()?
+            };
+            let status = eventually(&format!("{node} stops"), TIMEOUT, look, Option::is_some).await;
+            assert!(status.is_some_and(|it| it.success()), "{node}: {status:?}");
+            self.processes.borrow_mut().remove(&node);
+        }
+    }
+
+    /// Returns the nodes that got the signal.
+    fn signal(&self, nodes: impl IntoIterator<Item = NodeName>, signal: Signal) -> Vec<NodeName> {
+        let mut signalled = Vec::new();
+        for node in nodes {
+            if let Some(process) = self.processes.borrow_mut().get_mut(&node) {
+                let status = process.try_wait().expect("it is a child");
+                assert_eq!(status, None, "{node} has exited by itself");
+                kill_process(Pid::from_child(process), signal).expect("it is a child");
+                signalled.push(node);
+            }
+        }
+        signalled
+    }
+
+    /// Kills a node and deletes its data. Later configuration files do not list it.
+    pub fn delete_node(&self, node: NodeName) {
+        self.kill_nodes([node]);
+        self.peer_ports.borrow_mut().remove(&node);
+        std::fs::remove_dir_all(self.data_dir(node)).expect("the node had data");
+    }
+
+    /// Runs a `meridian` command. Returns its output, or its error message.
+    pub async fn run(&self, arguments: &str) -> Result<String, String> {
+        let mut command = self.command(&self.program);
+        command.args(arguments.split(' '));
+        let ended = tokio::task::spawn_blocking(move || command.output()).await;
+        let ended = ended.expect("it does not panic");
+        let ended = ended.expect("the binary can be run");
+        let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
+        match ended.status.success() {
+            true => Ok(text(&ended.stdout)),
+            false => Err(text(&ended.stderr)),
+        }
+    }
+
+    /// A command in the cluster's directory, without the caller's `MERIDIAN_*` variables.
+    pub fn command(&self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        for (name, _) in std::env::vars_os() {
+            if name.to_string_lossy().starts_with("MERIDIAN_") {
+                command.env_remove(name);
+            }
+        }
+        command.current_dir(self.directory()).stdin(Stdio::null());
+        command
+    }
+
+    /// The process IDs of the running nodes.
+    pub fn pids(&self) -> Vec<u32> {
+        self.processes.borrow().values().map(Child::id).collect()
     }
 
     /// What nodes have sent to nodes, by the sender's region and the receiver's.
@@ -71,248 +266,60 @@ impl LocalCluster {
             .unwrap_or_default()
     }
 
-    /// Starts the nodes of one region only, and waits until it has a leader.
-    pub async fn start_only(region: &'static str, settings: &[(&str, &str)]) -> LocalCluster {
-        let mut cluster = LocalCluster::new(settings);
-        cluster.script(&["start", region]).await;
-        cluster.learn_addresses().await;
-        cluster.leader(region).await;
-        cluster
-    }
-
-    /// Starts a single node, which has nobody to elect it.
-    pub async fn start_alone(place: NodeName, settings: &[(&str, &str)]) -> LocalCluster {
-        let mut cluster = LocalCluster::new(settings);
-        cluster.start_node(place).await;
-        cluster.learn_addresses().await;
-        cluster
-    }
-
-    /// Has every node that is started from now on see one more environment
-    /// variable.
-    pub fn set(&mut self, name: &str, value: &str) {
-        self.settings.push((name.into(), value.into()));
-    }
-
-    /// A directory and ports, without any node started.
-    pub fn new(settings: &[(&str, &str)]) -> LocalCluster {
-        let owned = |&(name, value): &(&str, &str)| (name.into(), value.into());
-        LocalCluster {
-            directory: Some(TempDir::with_prefix("meridian-").expect("a directory can be made")),
-            ports: PortBlock::take(),
-            settings: settings.iter().map(owned).collect(),
-            addresses: BTreeMap::new(),
-            relays: None,
-        }
-    }
-
     /// The port of the first cluster endpoint.
     pub fn first_port(&self) -> u16 {
-        self.ports.first()
+        self.ports.cluster_endpoint(REGIONS[0])
     }
 
-    async fn learn_addresses(&mut self) {
-        let (_, status) = self.try_script(&["status"]).await;
-        let told = |place: NodeName| Some((place, addresses(&status, place)?));
-        self.addresses = NodeName::all().filter_map(told).collect();
+    /// `host:port` of the cluster endpoint that a region's first node serves.
+    pub fn front_door(&self, region: &str) -> String {
+        loopback(self.ports.cluster_endpoint(region))
     }
 
-    /// Runs `deploy/local/cluster`, which must succeed; what it printed.
-    pub async fn script(&self, arguments: &[&str]) -> String {
-        let (success, printed) = self.try_script(arguments).await;
-        assert!(success, "deploy/local/cluster {arguments:?}: {printed}");
-        printed
+    /// `host:port` at which a node listens for clients.
+    pub fn address(&self, node: NodeName) -> String {
+        loopback(self.ports.node_endpoint(node))
     }
 
-    /// Runs `deploy/local/cluster`; whether it succeeded, and what it printed.
-    pub async fn try_script(&self, arguments: &[&str]) -> (bool, String) {
-        let mut command = self.command(arguments);
-        let ended = tokio::task::spawn_blocking(move || command.output()).await;
-        let ended = ended
-            .expect("it does not panic")
-            .expect("bash is installed");
-        let printed = [ended.stdout, ended.stderr].concat();
-        let printed = String::from_utf8_lossy(&printed).into_owned();
-        (ended.status.success(), printed)
+    /// `host:port` at which a node listens for other nodes.
+    pub fn peer_address(&self, node: NodeName) -> String {
+        loopback(self.peer_ports.borrow()[&node])
     }
 
-    /// Starts one node again and does not wait until it serves.
-    pub async fn start_node(&self, place: NodeName) {
-        let id = place.id.to_string();
-        self.script(&["start", place.region, &id]).await;
-    }
-
-    /// Kills one node.
-    pub async fn kill_node(&self, place: NodeName) {
-        let id = place.id.to_string();
-        self.script(&["kill", place.region, &id]).await;
-    }
-
-    /// Waits until every region has a leader.
-    pub async fn wait_until_healthy(&self) {
-        self.healthy_at(self.front_door(REGIONS[0])).await;
-    }
-
-    /// Waits until a node that was started again says that every region has a leader.
-    pub async fn wait_until_back(&self, place: NodeName) {
-        self.healthy_at(self.address(place)).await;
-    }
-
-    async fn healthy_at(&self, address: &str) {
-        let look = async || http::get(address, "/health").await;
-        let healthy = |answer: &Result<(u16, String), _>| matches!(answer, Ok((200, _)));
-        let answer = eventually("every region has a leader", HEALTHY_WITHIN, look, healthy).await;
-        answer.expect("it was accepted");
-    }
-
-    /// `host:port` of the front door that a region's first node opens.
-    pub fn front_door(&self, region: &'static str) -> &str {
-        let doors =
-            NodeName::of(region).filter_map(|place| self.addresses[&place].front_door.as_deref());
-        doors.last().expect("each region has a front door")
-    }
-
-    /// `host:port` of a node's own port for clients.
-    pub fn address(&self, place: NodeName) -> &str {
-        &self.addresses[&place].clients
-    }
-
-    /// A client of a region through its own front door.
-    pub fn client(&self, region: &'static str) -> Client {
-        Client::new(region, self.front_door(region))
-    }
-
-    /// A client of one node.
-    pub fn client_of(&self, place: NodeName) -> Client {
-        Client::new(place.region, self.address(place))
-    }
-
-    /// All ways into a region.
-    pub fn entrances(&self, region: &'static str) -> Entrances {
-        let doors = REGIONS.map(|door| Client::new(region, self.front_door(door)));
-        let nodes = NodeName::of(region).map(|place| self.client_of(place));
-        Entrances::new(doors.into_iter().chain(nodes).collect())
-    }
-
-    /// Makes a fault active, through whichever front door answers; whether one
-    /// did.
-    pub async fn add_fault(&self, fault: &Fault) -> bool {
-        for region in REGIONS {
-            let Ok(mut chaos) = ChaosClient::connect(self.door_url(region)).await else {
-                continue;
-            };
-            let fault = Some(fault.clone());
-            if chaos.add_fault(AddFaultRequest { fault }).await.is_ok() {
-                return true;
-            }
-        }
-        false
-    }
-
-    /// Ends all faults, by every front door, since a node that was down may know
-    /// of one that the others have forgotten; whether all doors answered.
-    pub async fn clear_faults(&self) -> bool {
-        for region in REGIONS {
-            let Ok(mut chaos) = ChaosClient::connect(self.door_url(region)).await else {
-                return false;
-            };
-            if chaos.clear_faults(ClearFaultsRequest {}).await.is_err() {
-                return false;
-            }
-        }
-        true
-    }
-
-    fn door_url(&self, region: &'static str) -> String {
-        format!("http://{}", self.front_door(region))
-    }
-
-    /// What a node says of itself; nothing while it is down.
-    pub async fn gauges(&self, place: NodeName) -> Option<Gauges> {
-        let (_, page) = self.page(place, "/metrics").await?;
-        Some(Gauges::parse(&page))
-    }
-
-    /// A page of a node, with its status code; nothing while it is down.
-    pub async fn page(&self, place: NodeName, path: &str) -> Option<(u16, String)> {
-        http::get(self.address(place), path).await.ok()
-    }
-
-    /// The node that leads a region: those of its nodes that run agree on it.
-    pub async fn leader(&self, region: &'static str) -> NodeName {
-        let look = async || {
-            let mut named = Vec::new();
-            for place in NodeName::of(region) {
-                named.extend(self.gauges(place).await.map(|gauges| gauges.leader()));
-            }
-            named
-        };
-        // Two are a majority: a single one may not know that it was deposed.
-        let agreed = |named: &Vec<u64>| {
-            named.len() > 1 && named[0] != 0 && named.iter().all(|id| *id == named[0])
-        };
-        let named = eventually("the nodes name one leader", HEALTHY_WITHIN, look, agreed).await;
-        let id = named[0];
-        NodeName { region, id }
-    }
-
-    /// Where everything of the cluster is kept.
+    /// Where the cluster's files are, and where its processes run.
     pub fn directory(&self) -> &Path {
-        let directory = self.directory.as_ref();
-        directory.expect("it goes with the cluster").path()
+        self.directory.path()
     }
 
-    /// Where a node keeps its log and its snapshots.
-    pub fn data_dir(&self, place: NodeName) -> PathBuf {
-        let node = format!("node-{}", place.id);
-        self.directory().join("data").join(place.region).join(node)
+    /// Where a node keeps its Raft log and its snapshots.
+    pub fn data_dir(&self, NodeName { region, id }: NodeName) -> PathBuf {
+        self.directory().join(format!("data/{region}/node-{id}"))
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
-        let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let root = tests.parent().expect("the tests are a folder of it");
-        let mut command = Command::new(root.join("deploy/local/cluster"));
-        // Whoever runs the tests may have a cluster of their own.
-        for (name, _) in std::env::vars_os() {
-            if name.to_string_lossy().starts_with("MERIDIAN_") {
-                command.env_remove(name);
-            }
-        }
-        command
-            .args(arguments)
-            .current_dir(self.directory())
-            .env("MERIDIAN_BIN", binary())
-            .env("MERIDIAN_LOCAL_DIR", self.directory())
-            .env("MERIDIAN_LOCAL_PORT", self.ports.first().to_string())
-            .envs(self.settings.iter().map(|(name, value)| (name, value)));
-        command
+    /// What a node has printed.
+    pub fn log_file(&self, NodeName { region, id }: NodeName) -> PathBuf {
+        self.directory().join(format!("log/{region}-{id}.log"))
     }
+
+    fn config_file(&self, NodeName { region, id }: NodeName) -> PathBuf {
+        self.directory().join(format!("{region}-{id}.toml"))
+    }
+}
+
+fn loopback(port: u16) -> String {
+    format!("127.0.0.1:{port}")
 }
 
 impl Drop for LocalCluster {
     fn drop(&mut self) {
-        // A test that panics must not leave processes behind either.
-        if let Err(error) = self.command(&["kill"]).output() {
-            eprintln!("deploy/local/cluster kill: {error}");
+        for (node, process) in self.processes.get_mut() {
+            if let Err(error) = process.kill().and_then(|()| process.wait()) {
+                eprintln!("killing {node}: {error}");
+            }
         }
-        if let Some(mut directory) = self.directory.take_if(|_| std::thread::panicking()) {
-            directory.disable_cleanup(true);
-            eprintln!("logs and data are kept in {}", directory.path().display());
+        if std::thread::panicking() {
+            self.directory.disable_cleanup(true);
+            eprintln!("logs and data are kept in {}", self.directory().display());
         }
     }
-}
-
-/// Reads a node's line of `deploy/local/cluster status`; nothing while it is
-/// down.
-fn addresses(status: &str, place: NodeName) -> Option<Addresses> {
-    let start = format!("{place}: ");
-    let line = status.lines().find_map(|line| line.strip_prefix(&start))?;
-    let after = |words: &str| {
-        let (_, rest) = line.split_once(words)?;
-        Some(rest.split(',').next().unwrap_or(rest).to_owned())
-    };
-    Some(Addresses {
-        clients: after("node endpoint at ")?,
-        front_door: after("cluster endpoint at "),
-    })
 }

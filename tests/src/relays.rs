@@ -17,9 +17,7 @@ use tokio::runtime::Runtime;
 
 use crate::key_files::region_vault;
 use crate::node_name::{NodeName, REGIONS};
-
-/// How far below a node's own port for its peers its relay is.
-const BELOW: u16 = 50;
+use crate::ports::PortBlock;
 
 /// How nodes of one region compare their secrets: see `secret_check.rs` in `meridian-node`.
 const SECRETS_LABEL: &[u8] = b"EXPERIMENTAL meridian secret check v1";
@@ -50,14 +48,15 @@ type Way = (&'static str, &'static str);
 type Bytes = Arc<Mutex<Vec<u8>>>;
 
 impl Relays {
-    /// Relays for a cluster whose script has this first port, and these secrets.
-    pub(crate) fn start(first: u16, secrets: &Path) -> Relays {
+    /// Relays for a cluster with these ports and secrets.
+    pub(crate) fn start(ports: &PortBlock, secrets: &Path) -> Relays {
         let runtime = Runtime::new().expect("a runtime starts");
         let carried = Carried::default();
         for place in NodeName::all() {
             let relay = Relay {
                 place,
-                peer: peer_port(first, place),
+                port: ports.relay(place),
+                peer: ports.peer(place),
                 secrets: secrets.to_owned(),
                 carried: carried.clone(),
             };
@@ -97,6 +96,7 @@ impl Drop for Relays {
 /// The relay to one node.
 struct Relay {
     place: NodeName,
+    port: u16,
     peer: u16,
     secrets: PathBuf,
     carried: Carried,
@@ -104,7 +104,7 @@ struct Relay {
 
 impl Relay {
     async fn listen(self: Arc<Relay>) {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, self.peer - BELOW)).await;
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, self.port)).await;
         let listener = listener.expect("a port of the block");
         while let Ok((coming, _)) = listener.accept().await {
             let relay = self.clone();
@@ -173,13 +173,6 @@ impl Relay {
         let file = self.secrets.join(format!("{name}.pem"));
         NodeTls::read(&file).map_err(io::Error::other)
     }
-}
-
-/// The port at which a node listens for its peers, as the script has it.
-fn peer_port(first: u16, place: NodeName) -> u16 {
-    let region = REGIONS.iter().position(|it| *it == place.region);
-    let number = 1 + region.expect("one of the regions") as u16;
-    first + 101 + 10 * number + place.id as u16
 }
 
 fn kept(carried: &Carried, way: Way) -> Bytes {

@@ -1,5 +1,6 @@
 //! Three etcd nodes on loopback, to set durable writes against.
 
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -11,7 +12,6 @@ use tokio::process::{Child, Command};
 
 use crate::grpc::{Unary, connect};
 use crate::load::Client;
-use crate::nodes::{Addresses, free_addresses};
 
 /// What to do where there is no etcd.
 pub const HOW_TO_INSTALL: &str = "no `etcd` in PATH; on Debian: apt-get install etcd-server";
@@ -126,6 +126,26 @@ impl Client for Put {
             .await
             .map(|_| ())
     }
+}
+
+/// One node's addresses for clients and for its peers.
+struct Addresses {
+    client: String,
+    peer: String,
+}
+
+/// Free ports for three nodes, which have to know each other's before they start.
+fn free_addresses() -> anyhow::Result<Vec<Addresses>> {
+    let listeners: Vec<TcpListener> = (0..6)
+        .map(|_| TcpListener::bind("127.0.0.1:0"))
+        .collect::<Result<_, _>>()?;
+    let of_node = |pair: &[TcpListener]| {
+        Ok(Addresses {
+            client: pair[0].local_addr()?.to_string(),
+            peer: pair[1].local_addr()?.to_string(),
+        })
+    };
+    listeners.chunks(2).map(of_node).collect()
 }
 
 fn spawn(name: &str, place: &Addresses, peers: &str, directory: &Path) -> std::io::Result<Child> {

@@ -6,7 +6,7 @@
 //! Absolute figures say more about the machine than about the program, so each
 //! one is set beside something measured in the same run: the two take turns,
 //! round by round, and the ratio is the median of the rounds' ratios. Servers
-//! are processes of their own (this binary again, see [`serve`]), so that what
+//! are processes of their own (the `meridian` program, or [`serve`]), so that what
 //! a request costs them can be read from the system. A missed target is
 //! printed and is no failure: speed is no test.
 
@@ -19,7 +19,6 @@ mod http1;
 mod key_set;
 mod kms;
 mod load;
-mod nodes;
 mod null;
 mod process;
 mod program;

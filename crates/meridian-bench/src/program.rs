@@ -12,7 +12,6 @@ use anyhow::Context as _;
 use crate::benchmarks::memory::mib;
 use crate::load::median;
 use crate::process::{cpu_micros, peak_resident_bytes};
-use crate::report::Report;
 
 /// How often the memory of the running program is read.
 const POLL: Duration = Duration::from_millis(2);
@@ -39,17 +38,17 @@ impl fmt::Display for Cost {
 }
 
 impl Program {
-    /// The one in `MERIDIAN_BIN`, or else the one beside this program. Without one, the benchmark is
-    /// reported as skipped.
-    pub fn find(report: &mut Report) -> Option<Program> {
-        let named = std::env::var_os("MERIDIAN_BIN").map(PathBuf::from);
-        let beside = || Some(std::env::current_exe().ok()?.with_file_name("meridian"));
-        let found = named.or_else(beside).and_then(|it| it.canonicalize().ok());
-        if found.is_none() {
-            let how = "run `cargo build --release` first, or set MERIDIAN_BIN";
-            report.skip("a benchmark of the `meridian` program", how);
-        }
-        found.map(Program)
+    /// The one in `MERIDIAN_BIN`, or else the one beside this program, which is built if it is missing.
+    ///
+    /// # Errors
+    /// It does not exist or compile.
+    pub fn find() -> anyhow::Result<Program> {
+        let path = match std::env::var_os("MERIDIAN_BIN") {
+            Some(named) => named.into(),
+            None => built_with_own_profile()?,
+        };
+        let found = path.canonicalize().map(Program);
+        found.with_context(|| format!("cannot find {}", path.display()))
     }
 
     /// Where it is.
@@ -130,4 +129,19 @@ impl Program {
         let ratios = pairs.iter().map(|[one, other]| one.seconds / other.seconds);
         Ok((costs, median(ratios)))
     }
+}
+
+fn built_with_own_profile() -> anyhow::Result<PathBuf> {
+    let path = std::env::current_exe()?.with_file_name("meridian");
+    if !path.exists() {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["build", "--package", "meridian"]);
+        if let Some(profile) = path.parent().and_then(Path::file_name)
+            && profile != "debug"
+        {
+            cargo.arg("--profile").arg(profile);
+        }
+        anyhow::ensure!(cargo.status()?.success(), "cannot build meridian");
+    }
+    Ok(path)
 }

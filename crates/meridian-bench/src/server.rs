@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
 use crate::process;
-use crate::serve::{LISTENS_AT, READY};
+use crate::program::Program;
 
 /// How long a server may take for each step of its start or end.
 const STEP_TIME_MAX: Duration = Duration::from_secs(120);
@@ -25,8 +25,9 @@ const REST_OBSERVED: Duration = Duration::from_millis(500);
 pub struct Server {
     child: Child,
     input: ChildStdin,
-    output: Lines<BufReader<ChildStdout>>,
-    started: Instant,
+    /// Open, so that the process can still print.
+    _output: Lines<BufReader<ChildStdout>>,
+    start_time: Duration,
     address: String,
     pid: u32,
 }
@@ -49,9 +50,7 @@ impl Server {
     }
 
     async fn simple(command: &str) -> anyhow::Result<Server> {
-        let mut server = Server::spawn(&[command]).await?;
-        server.ready().await?;
-        Ok(server)
+        Server::start(Command::new(std::env::current_exe()?).arg(command)).await
     }
 
     /// A cluster that is ready and at rest.
@@ -63,8 +62,8 @@ impl Server {
         nodes_per_region: u64,
         data_dir: &Path,
     ) -> anyhow::Result<Server> {
-        let mut server = Server::starting_cluster(regions, nodes_per_region, data_dir).await?;
-        server.ready().await?;
+        let mut command = cluster_command(regions, nodes_per_region, Some(data_dir))?;
+        let server = Server::start(&mut command).await?;
         server.rest().await?;
         Ok(server)
     }
@@ -79,9 +78,8 @@ impl Server {
         data_dir: &Path,
         seed: &Path,
     ) -> anyhow::Result<Server> {
-        let more = ["--seed", path_text(seed)?];
-        let mut server = Server::serving(regions, nodes_per_region, data_dir, &more).await?;
-        server.ready().await?;
+        let mut command = cluster_command(regions, nodes_per_region, Some(data_dir))?;
+        let server = Server::start(command.arg("--seed-file").arg(seed)).await?;
         server.rest().await?;
         Ok(server)
     }
@@ -94,109 +92,31 @@ impl Server {
         regions: &[&str],
         nodes_per_region: u64,
     ) -> anyhow::Result<Server> {
-        let (regions, nodes) = (regions.join(","), nodes_per_region.to_string());
-        let arguments = [
-            "serve-cluster",
-            "--regions",
-            &regions,
-            "--nodes-per-region",
-            &nodes,
-        ];
-        let mut server = Server::spawn(&arguments).await?;
-        server.ready().await?;
-        Ok(server)
+        Server::start(&mut cluster_command(regions, nodes_per_region, None)?).await
     }
 
-    /// One region of three nodes without a data directory, with the request log off.
-    ///
-    /// # Errors
-    /// The process does not start.
-    pub async fn without_request_log(region: &str) -> anyhow::Result<Server> {
-        let arguments = [
-            "serve-cluster",
-            "--regions",
-            region,
-            "--nodes-per-region",
-            "3",
-        ];
-        let environment = [("MERIDIAN_REQUEST_LOG", "off")];
-        let mut server = Server::spawn_with(&arguments, &environment).await?;
-        server.ready().await?;
-        Ok(server)
-    }
-
-    /// A cluster that listens and may have no leaders yet.
-    ///
-    /// # Errors
-    /// The process does not start.
-    pub async fn starting_cluster(
-        regions: &[&str],
-        nodes_per_region: u64,
-        data_dir: &Path,
-    ) -> anyhow::Result<Server> {
-        Server::serving(regions, nodes_per_region, data_dir, &[]).await
-    }
-
-    async fn serving(
-        regions: &[&str],
-        nodes_per_region: u64,
-        data_dir: &Path,
-        more: &[&str],
-    ) -> anyhow::Result<Server> {
-        let (regions, nodes) = (regions.join(","), nodes_per_region.to_string());
-        let arguments = [
-            "serve-cluster",
-            "--regions",
-            &regions,
-            "--nodes-per-region",
-            &nodes,
-            "--data-dir",
-            path_text(data_dir)?,
-        ];
-        Server::spawn(&[&arguments[..], more].concat()).await
-    }
-
-    async fn spawn(arguments: &[&str]) -> anyhow::Result<Server> {
-        Server::spawn_with(arguments, &[]).await
-    }
-
-    async fn spawn_with(
-        arguments: &[&str],
-        environment: &[(&str, &str)],
-    ) -> anyhow::Result<Server> {
-        let started = Instant::now();
-        let mut child = Command::new(std::env::current_exe()?)
-            .args(arguments)
-            .envs(environment.iter().copied())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()?;
-        let pid = child.id().context("the server has ended at once")?;
-        let input = child.stdin.take().context("the server's input is a pipe")?;
-        let output = child
-            .stdout
-            .take()
-            .context("the server's output is a pipe")?;
-        let output = BufReader::new(output).lines();
-        let mut server = Server {
-            child,
-            input,
-            output,
-            started,
-            address: String::new(),
-            pid,
-        };
-        server.address = server.line(LISTENS_AT).await?.trim().to_owned();
-        Ok(server)
-    }
-
-    /// Waits until every region has a leader.
+    /// Starts a process that prints its endpoint when it is ready, as `meridian up --output json` does.
     ///
     /// # Errors
     /// The process ends, or takes too long.
-    pub async fn ready(&mut self) -> anyhow::Result<()> {
-        self.line(READY).await.map(|_| ())
+    pub async fn start(command: &mut Command) -> anyhow::Result<Server> {
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let began = Instant::now();
+        let mut child = command.kill_on_drop(true).spawn()?;
+        let output = child.stdout.take().context("its output is a pipe")?;
+        let mut output = BufReader::new(output).lines();
+        let line = tokio::time::timeout(STEP_TIME_MAX, output.next_line()).await;
+        let line = line.context("a server did not become ready")??;
+        let ready: serde_json::Value = serde_json::from_str(&line.context("a server has ended")?)?;
+        let endpoint = ready["endpoint"].as_str().context("no endpoint")?;
+        Ok(Server {
+            start_time: began.elapsed(),
+            address: endpoint.trim_start_matches("http://").to_owned(),
+            pid: child.id().context("a server has ended")?,
+            input: child.stdin.take().context("its input is a pipe")?,
+            _output: output,
+            child,
+        })
     }
 
     /// Waits until the process has done what it does after its start.
@@ -216,27 +136,14 @@ impl Server {
         anyhow::bail!("a server does not come to rest")
     }
 
-    /// The rest of the next line, which must begin like this.
-    async fn line(&mut self, begin: &str) -> anyhow::Result<String> {
-        let next = tokio::time::timeout(STEP_TIME_MAX, self.output.next_line());
-        let line = next
-            .await
-            .with_context(|| format!("waiting for `{begin}` of a server"))??;
-        let line = line.with_context(|| format!("a server ended before `{begin}`"))?;
-        let rest = line.strip_prefix(begin);
-        Ok(rest
-            .with_context(|| format!("`{begin}` expected, not `{line}`"))?
-            .to_owned())
-    }
-
     /// Where it listens: `host:port`.
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// Time since the process was started.
-    pub fn age(&self) -> Duration {
-        self.started.elapsed()
+    /// From the start of the process until it was ready.
+    pub fn start_time(&self) -> Duration {
+        self.start_time
     }
 
     /// Its process ID.
@@ -265,8 +172,30 @@ impl Server {
     }
 }
 
-fn path_text(path: &Path) -> anyhow::Result<&str> {
-    path.to_str().context("a path that is UTF-8")
+/// `meridian up` on a free port, in memory if there is no directory.
+pub fn up_command(program: &Path, data_dir: Option<&Path>) -> Command {
+    let mut command = Command::new(program);
+    command.args(["up", "--attached", "--listen=127.0.0.1:0", "--output=json"]);
+    match data_dir {
+        Some(directory) => command.arg("--data-dir").arg(directory),
+        None => command.arg("--ephemeral"),
+    };
+    command
+}
+
+/// The same for the measured program, with a size.
+///
+/// # Errors
+/// There is no program.
+pub fn cluster_command(
+    regions: &[&str],
+    nodes_per_region: u64,
+    data_dir: Option<&Path>,
+) -> anyhow::Result<Command> {
+    let mut command = up_command(Program::find()?.path(), data_dir);
+    command.arg(format!("--regions={}", regions.join(",")));
+    command.arg(format!("--nodes-per-region={nodes_per_region}"));
+    Ok(command)
 }
 
 /// A directory for data on the disk of the working directory, since a temporary

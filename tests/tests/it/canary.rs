@@ -15,14 +15,12 @@ use meridian_tests::{
 };
 
 const WITHIN: Duration = Duration::from_secs(60);
-const SETTINGS: [(&str, &str); 4] = [
+const SETTINGS: [(&str, &str); 5] = [
     ("MERIDIAN_LOG", "debug"),
     ("MERIDIAN_AUDIT_FILE", "audit.jsonl"),
     ("MERIDIAN_EVENTS_FILE", "events.jsonl"),
-    (
-        "MERIDIAN_LOCAL_FLAGS",
-        "--compaction-entries 20 --compaction-keep-entries 5",
-    ),
+    ("MERIDIAN_COMPACTION_ENTRIES", "20"),
+    ("MERIDIAN_COMPACTION_KEEP_ENTRIES", "5"),
 ];
 
 /// What nodes sent to nodes, by the sender's region and the receiver's.
@@ -45,7 +43,7 @@ async fn no_secret_lies_anywhere_in_the_clear_and_imported_bytes_stay_in_their_r
     sealed_bytes_stay_at_home(&cluster, &secrets);
 
     // A graceful stop flushes whatever was not on disk.
-    cluster.script(&["stop"]).await;
+    cluster.stop_nodes(NodeName::all()).await;
     assert_found(&files(&cluster, &secrets), &[]);
     sealed_bytes_stay_at_home(&cluster, &secrets);
     let messages = cluster.messages();

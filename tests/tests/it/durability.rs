@@ -50,14 +50,12 @@ async fn a_write_survives_a_crash_of_all_nodes_and_the_loss_of_any_disk() {
         let create = async || writer.create_external_key().await;
         let created = eventually("a key is created", WITHIN, create, Result::is_ok).await;
         let key_id = created.expect("it was accepted");
-        cluster.script(&["kill", REGION]).await;
+        cluster.kill_nodes(NodeName::of(REGION));
         written.push(key_id);
 
         let aside = cluster.directory().join("aside");
         std::fs::rename(cluster.data_dir(lost), &aside).expect("a stopped node's directory moves");
-        for place in &survivors {
-            cluster.start_node(*place).await;
-        }
+        cluster.start_nodes(survivors.clone());
         cluster.leader(REGION).await;
         let survivor = cluster.client_of(survivors[1]);
         for key_id in &written {
@@ -65,7 +63,7 @@ async fn a_write_survives_a_crash_of_all_nodes_and_the_loss_of_any_disk() {
             assert!(found.is_ok(), "without {lost}: {found:?}");
         }
         std::fs::rename(&aside, cluster.data_dir(lost)).expect("the directory moves back");
-        cluster.start_node(lost).await;
+        cluster.start_nodes([lost]);
     }
     let look = async || client.describe_key(&written[2]).await;
     let found = eventually("all nodes are back", WITHIN, look, Result::is_ok).await;
@@ -100,10 +98,10 @@ async fn a_node_that_joins_founds_no_region_and_is_filled_by_one() {
     let mut cluster = LocalCluster::start_only(REGION, &[]).await;
     let client = cluster.client(REGION);
     client.create_external_key().await.expect("a key");
-    cluster.kill_node(founder).await;
+    cluster.kill_nodes([founder]);
     std::fs::remove_dir_all(cluster.data_dir(founder)).expect("a stopped node's directory");
     cluster.set("MERIDIAN_JOINS", "true");
-    cluster.start_node(founder).await;
+    cluster.start_nodes([founder]);
     let look = async || cluster.gauges(founder).await.map(|it| it.keys());
     eventually("it is filled again", WITHIN, look, |keys| *keys == Some(1)).await;
 }
@@ -114,19 +112,17 @@ async fn a_damaged_log_takes_no_answered_write_with_it() {
     let cluster = LocalCluster::start_only(REGION, &[]).await;
     let [whole, damaged, away] = [1, 2, 3].map(|id| NodeName { region: REGION, id });
     let client = cluster.client(REGION);
-    cluster.kill_node(away).await;
+    cluster.kill_nodes([away]);
     let key_id = client.create_external_key().await.expect("a key");
     for number in 0..40 {
         let alias = format!("answered-{number}");
         client.create_alias(&alias, &key_id).await.expect("a name");
     }
-    cluster.kill_node(whole).await;
-    cluster.kill_node(damaged).await;
+    cluster.kill_nodes([whole, damaged]);
     let raft = cluster.data_dir(damaged).join("raft");
     flip_a_bit(&raft.join("log"));
 
-    cluster.start_node(damaged).await;
-    cluster.start_node(away).await;
+    cluster.start_and_wait([damaged, away]).await;
     let aside = raft.with_extension("damaged-1");
     let look = async || aside.exists();
     eventually("the damage is noticed", WITHIN, look, |aside| *aside).await;
@@ -134,7 +130,7 @@ async fn a_damaged_log_takes_no_answered_write_with_it() {
     let refused = cluster.client_of(away).create_external_key().await;
     assert!(refused.is_err(), "{refused:?}");
 
-    cluster.start_node(whole).await;
+    cluster.start_nodes([whole]);
     cluster.leader(REGION).await;
     for place in NodeName::of(REGION) {
         let client = cluster.client_of(place);
@@ -164,9 +160,9 @@ async fn a_region_that_is_put_back_agrees_with_the_others_again() {
 
     let data = cluster.directory().join("data").join(REGION);
     let backup = cluster.directory().join("backup");
-    cluster.script(&["stop", REGION]).await;
+    cluster.stop_nodes(NodeName::of(REGION)).await;
     copy(&data, &backup);
-    cluster.script(&["start", REGION]).await;
+    cluster.start_and_wait(NodeName::of(REGION)).await;
     cluster.leader(REGION).await;
     let current = async |of: &Client| {
         let state = of.key_set(&key_id).await.ok()?;
@@ -183,10 +179,10 @@ async fn a_region_that_is_put_back_agrees_with_the_others_again() {
     .await;
     let new = replica.encrypt(&key_id, b"new").await.expect("it encrypts");
 
-    cluster.script(&["stop", REGION]).await;
+    cluster.stop_nodes(NodeName::of(REGION)).await;
     std::fs::remove_dir_all(&data).expect("stopped nodes' directories");
     std::fs::rename(&backup, &data).expect("the backup moves there");
-    cluster.script(&["start", REGION]).await;
+    cluster.start_and_wait(NodeName::of(REGION)).await;
     let look = async || [current(&primary).await, current(&replica).await];
     let agreed = eventually("both agree in a new epoch", WITHIN, look, |[one, other]| {
         one == other && *one > rotated
@@ -200,10 +196,10 @@ async fn a_region_that_is_put_back_agrees_with_the_others_again() {
         let opened = primary.decrypt(ciphertext).await.expect("it decrypts");
         assert_eq!(opened, text);
     }
-    let log = cluster
-        .directory()
-        .join("log")
-        .join(format!("{REGION}-1.log"));
+    let log = cluster.log_file(NodeName {
+        region: REGION,
+        id: 1,
+    });
     let look = async || std::fs::read_to_string(&log).expect("the node has run");
     eventually("it says what has happened", WITHIN, look, |log| {
         log.contains("this region was restored to an earlier state")

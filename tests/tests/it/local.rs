@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use meridian_tests::{Client, Import, LocalCluster, NodeName, REGIONS, eventually};
+use meridian_tests::{Client, Import, LocalCluster, NodeName, REGIONS, binary, eventually};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -17,9 +17,45 @@ const AP: &str = REGIONS[2];
 const WAITING: &str = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
 const READY: &str = "PENDING_ROTATION";
 
+/// `deploy/local/cluster` in a cluster's directory and on its ports, with more environment variables.
+struct Script<'a>(&'a LocalCluster, &'a [(&'a str, &'a str)]);
+
+impl Script<'_> {
+    fn run(&self, arguments: &[&str]) -> String {
+        let (success, printed) = self.try_run(arguments);
+        assert!(success, "deploy/local/cluster {arguments:?}: {printed}");
+        printed
+    }
+
+    /// Whether it succeeded, and what it printed.
+    fn try_run(&self, arguments: &[&str]) -> (bool, String) {
+        let Script(cluster, settings) = self;
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/local/cluster");
+        let ended = cluster
+            .command(path.as_ref())
+            .args(arguments)
+            .env("MERIDIAN_BIN", binary())
+            .env("MERIDIAN_LOCAL_DIR", cluster.directory())
+            .env("MERIDIAN_LOCAL_PORT", cluster.first_port().to_string())
+            .envs(settings.iter().copied())
+            .output()
+            .expect("bash is installed");
+        let printed = [ended.stdout, ended.stderr].concat();
+        (ended.status.success(), String::from_utf8(printed).unwrap())
+    }
+}
+
+impl Drop for Script<'_> {
+    fn drop(&mut self) {
+        self.try_run(&["kill"]);
+    }
+}
+
 #[tokio::test]
 async fn nine_processes_rotate_a_key_and_lose_nothing_when_they_stop() {
-    let cluster = LocalCluster::start(&[]).await;
+    let cluster = LocalCluster::new(&[]);
+    let script = Script(&cluster, &[]);
+    script.run(&["start"]);
     let key_id = imported_everywhere(&cluster).await;
     tells_of_every_region(&cluster, &key_id).await;
     let before = ciphertexts(&cluster, &key_id).await;
@@ -35,15 +71,15 @@ async fn nine_processes_rotate_a_key_and_lose_nothing_when_they_stop() {
     }
     every_node_takes_writes(&cluster, &key_id).await;
 
-    let stopped = cluster.script(&["stop"]).await;
+    let stopped = script.run(&["stop"]);
     assert_eq!(stopped, "");
-    let (healthy, status) = cluster.try_script(&["status"]).await;
+    let (healthy, status) = script.try_run(&["status"]);
     assert!(
         !healthy && status.matches(": not running").count() == 9,
         "{status}"
     );
 
-    cluster.script(&["start"]).await;
+    script.run(&["start"]);
     for place in NodeName::all() {
         let client = cluster.client_of(place);
         opens_all(&client, &[&before[..], &after[..]].concat()).await;
@@ -58,18 +94,24 @@ async fn nine_processes_rotate_a_key_and_lose_nothing_when_they_stop() {
 
 #[tokio::test]
 async fn starting_again_starts_what_does_not_run() {
-    let cluster = LocalCluster::start(&[]).await;
-    let status = cluster.script(&["status"]).await;
+    let cluster = LocalCluster::new(&[]);
+    let script = Script(&cluster, &[]);
+    script.run(&["start"]);
+    let status = script.run(&["status"]);
     assert!(status.ends_with("healthy\n"), "{status}");
-    cluster.script(&["start"]).await;
-    assert_eq!(cluster.script(&["status"]).await, status);
+    let first = NodeName { region: EU, id: 1 };
+    let (own, shared) = (cluster.address(first), cluster.front_door(EU));
+    let endpoints = format!("node endpoint at {own}, cluster endpoint at {shared}\n");
+    assert!(status.contains(&endpoints), "{status}");
+    script.run(&["start"]);
+    assert_eq!(script.run(&["status"]), status);
 
     let place = NodeName { region: EU, id: 3 };
-    cluster.kill_node(place).await;
-    let down = cluster.script(&["status"]).await;
+    script.run(&["kill", EU, "3"]);
+    let down = script.run(&["status"]);
     assert!(down.contains(&format!("{place}: not running")), "{down}");
-    cluster.script(&["start"]).await;
-    let again = cluster.script(&["status"]).await;
+    script.run(&["start"]);
+    let again = script.run(&["status"]);
     assert!(!again.contains("not running"), "{again}");
     let changed = |(before, after): &(&str, &str)| before != after;
     assert_eq!(
@@ -78,39 +120,57 @@ async fn starting_again_starts_what_does_not_run() {
         "{again}"
     );
 
-    let (known, refusal) = cluster.try_script(&["start", "nowhere-1"]).await;
+    let (known, refusal) = script.try_run(&["start", "nowhere-1"]);
     assert!(!known && refusal.contains("nowhere-1"), "{refusal}");
 }
 
 #[tokio::test]
 async fn a_taken_port_is_named_before_any_node_starts() {
     let cluster = LocalCluster::new(&[]);
+    let script = Script(&cluster, &[]);
     // The cluster endpoint of the last region, whose nodes start last.
     let address = format!("127.0.0.1:{}", cluster.first_port() + 2);
     let _taken = TcpListener::bind(&address).await.expect("the port is free");
 
-    let (started, printed) = cluster.try_script(&["start"]).await;
+    let (started, printed) = script.try_run(&["start"]);
     assert!(!started, "{printed}");
     let named = format!("cannot start {AP} node 1: {address} is already in use");
     assert!(printed.contains(&named), "{printed}");
     // This also shows that the health check gives up on a port that never responds.
-    let (_, status) = cluster.try_script(&["status"]).await;
+    let (_, status) = script.try_run(&["status"]);
     assert_eq!(status.matches(": not running").count(), 9, "{status}");
 }
 
 #[tokio::test]
 async fn a_node_that_exits_at_the_start_is_reported_with_its_error() {
-    let cluster = LocalCluster::new(&[("MERIDIAN_LOCAL_FLAGS", "--seed-file missing.yaml")]);
-    let (started, printed) = cluster.try_script(&["start"]).await;
+    let cluster = LocalCluster::new(&[]);
+    let script = Script(
+        &cluster,
+        &[("MERIDIAN_LOCAL_FLAGS", "--seed-file missing.yaml")],
+    );
+    let (started, printed) = script.try_run(&["start"]);
     assert!(!started, "{printed}");
     assert!(printed.contains("exited during startup"), "{printed}");
     assert!(printed.contains("missing.yaml"), "{printed}");
 }
 
+#[tokio::test]
+async fn with_relays_a_node_connects_50_ports_below_its_peer() {
+    let cluster = LocalCluster::new(&[]);
+    let script = Script(&cluster, &[("MERIDIAN_LOCAL_RELAYS", "1")]);
+    let second_peer_port = cluster.first_port() + 113;
+    let relay = TcpListener::bind(("127.0.0.1", second_peer_port - 50))
+        .await
+        .unwrap();
+    script.run(&["start", US, "1"]);
+    let connected = tokio::time::timeout(WITHIN, relay.accept()).await;
+    assert!(matches!(connected, Ok(Ok(_))), "{connected:?}");
+}
+
 /// The events at one front door are also those of the other processes.
 async fn tells_of_every_region(cluster: &LocalCluster, key_id: &str) {
     let door = cluster.front_door(US);
-    let mut events = TcpStream::connect(door).await.expect("it listens");
+    let mut events = TcpStream::connect(&door).await.expect("it listens");
     let request = format!("GET /events HTTP/1.1\r\nHost: {door}\r\n\r\n");
     let sent = events.write_all(request.as_bytes()).await;
     sent.expect("it reads");
@@ -207,7 +267,7 @@ async fn material_state(
     wanted: impl Fn(&Option<String>) -> bool,
 ) {
     let door = if region == EU { AP } else { EU };
-    let client = Client::new(region, cluster.front_door(door));
+    let client = Client::new(region, &cluster.front_door(door));
     let look = async || {
         let state = client.key_set(key_id).await.ok()?;
         let mut materials = state.materials.into_iter();

@@ -11,7 +11,7 @@ const WRITERS: usize = 8;
 
 #[tokio::test]
 async fn no_write_fails_in_a_rolling_restart() {
-    let cluster = LocalCluster::start(&[("MERIDIAN_LOCAL_FLAGS", "--fsync process-crash")]).await;
+    let cluster = LocalCluster::start(&[("MERIDIAN_FSYNC", "process-crash")]).await;
     let own = cluster.client(RESTARTED);
     let key = own.create_key(Default::default()).await;
     let key = key.expect("every region has a leader");
@@ -19,7 +19,7 @@ async fn no_write_fails_in_a_rolling_restart() {
     let writers = (0..WRITERS).map(async |number| {
         // The front door of another region.
         let door = cluster.front_door(REGIONS[number % 2 * 2]);
-        let client = Client::new(RESTARTED, door);
+        let client = Client::new(RESTARTED, &door);
         let mut failures: Vec<Failure> = Vec::new();
         while !is_over.get() {
             let text = format!("{number}: {}", written.get());
@@ -30,9 +30,8 @@ async fn no_write_fails_in_a_rolling_restart() {
     });
     let restarts = async {
         for place in NodeName::of(RESTARTED) {
-            let id = place.id.to_string();
-            cluster.script(&["stop", place.region, &id]).await;
-            cluster.start_node(place).await;
+            cluster.stop_nodes([place]).await;
+            cluster.start_nodes([place]);
             cluster.wait_until_back(place).await;
         }
         is_over.set(true);

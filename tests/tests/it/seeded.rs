@@ -64,7 +64,7 @@ fn client(region: &'static str, address: &str, (id, secret): (&str, &str)) -> Cl
 }
 
 fn at(cluster: &LocalCluster, place: NodeName) -> Client {
-    client(place.region, cluster.address(place), ANN)
+    client(place.region, &cluster.address(place), ANN)
 }
 
 /// Every line of the audit log, which is whole although nine processes write it.
@@ -142,7 +142,7 @@ async fn nine_processes_begin_with_one_seed_and_write_one_audit_log() {
     // A stranger is let in nowhere.
     for place in NodeName::all() {
         for stranger in [(ANN.0, "guess"), (ACCOUNT, "any")] {
-            let stranger = client(place.region, cluster.address(place), stranger);
+            let stranger = client(place.region, &cluster.address(place), stranger);
             let refused = stranger.list_keys().send().await;
             assert!(refused.is_err(), "{place}");
         }
@@ -199,8 +199,9 @@ async fn nine_processes_begin_with_one_seed_and_write_one_audit_log() {
     assert_eq!(decrypts.count(), 9);
 
     // All begin again, apply the seed again, and nothing is different.
-    cluster.script(&["stop"]).await;
-    cluster.script(&["start"]).await;
+    cluster.stop_nodes(NodeName::all()).await;
+    cluster.start_and_wait(NodeName::all()).await;
+    cluster.wait_until_healthy().await;
     for place in NodeName::all() {
         let opening = at(&cluster, place)
             .decrypt()

@@ -209,7 +209,7 @@ const DEV_ARROWS: &[(&str, &[&str])] = &[
 /// Every crate may use these.
 const TEXT: [&str; 2] = ["meridian-escape", "meridian-input"];
 
-/// They look at the product from outside; nothing depends on them.
+/// They look at the product from outside; no other crate depends on them.
 const OUTSIDE: [&str; 2] = ["meridian-bench", "meridian-tests"];
 
 /// Who alone may name a dependency in its manifest.
@@ -254,7 +254,7 @@ fn wrong_arrows(metadata: &Value) -> Vec<String> {
             {
                 wrong.push(format!("{from} names {to}, which belongs to another crate"));
             }
-            if !names.contains(&to) || is_outside(from) && !is_outside(&to) {
+            if !names.contains(&to) || is_outside(from) {
                 continue;
             }
             if !allowed(from, &to, dev) {

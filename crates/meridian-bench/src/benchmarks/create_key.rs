@@ -8,17 +8,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use meridian_tests::{LocalCluster, NodeName};
 
 use crate::Effort;
 use crate::etcd::{Etcd, HOW_TO_INSTALL};
 use crate::grpc::{Repeat, Unary, connect};
 use crate::load::{Client, Load, Round, Rounds, Side, take_turns};
-use crate::nodes::{Nodes, REGION};
 use crate::process::cpu_micros;
 use crate::program::Program;
 use crate::report::{Report, Row, Target};
 use crate::server::data_directory;
 
+const REGION: &str = "us-east-1";
 const CREATE_KEY: &str = "/meridian.v1.KeyManagement/CreateKey";
 
 /// Clients that write at once.
@@ -29,13 +30,10 @@ const IDLE_OBSERVED: Duration = Duration::from_millis(100);
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(program) = Program::find(report) else {
-        return Ok(());
-    };
     let data = data_directory()?;
-    let nodes = Nodes::start(program.path(), &data.path().join("meridian")).await?;
-    let mut one = Writes::new(clients(&nodes, 1).await?, nodes.pids());
-    let mut many = Writes::new(clients(&nodes, MANY).await?, nodes.pids());
+    let nodes = start_nodes(&[]).await?;
+    let mut one = writes(&nodes, 1).await?;
+    let mut many = writes(&nodes, MANY).await?;
     let Some(etcd) = Etcd::start(data.path()).await? else {
         let rounds = take_turns(effort, &mut [&mut one, &mut many]).await?;
         report_group_commit(report, &rounds[0], &rounds[1]);
@@ -60,17 +58,42 @@ pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn clients(nodes: &Nodes, count: usize) -> anyhow::Result<Vec<Repeat>> {
+/// Measures the same writes with Raft messages on their own stream, against gRPC alone.
+pub async fn raft_stream(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
+    let stream = start_nodes(&[]).await?;
+    let grpc = start_nodes(&[("MERIDIAN_RAFT_STREAM", "off")]).await?;
+    for count in [1, 8, MANY] {
+        let (mut own, mut other) = (writes(&stream, count).await?, writes(&grpc, count).await?);
+        let rounds = take_turns(effort, &mut [&mut own, &mut other]).await?;
+        report.row(Row {
+            case: format!("{count} at once"),
+            figure: rounds[0].median().to_string(),
+            against: format!("gRPC {}", rounds[1].median()),
+            ratio: Some(rounds[0].ratio_to(&rounds[1])),
+            target: Some(Target::AtLeast(1.1)),
+        });
+    }
+    Ok(())
+}
+
+async fn start_nodes(settings: &[(&str, &str)]) -> anyhow::Result<LocalCluster> {
+    let program = Program::find()?.path().to_owned();
+    let cluster = LocalCluster::of_program(program, data_directory()?, settings);
+    Ok(cluster.launch(NodeName::of(REGION)).await)
+}
+
+async fn writes(nodes: &LocalCluster, count: usize) -> anyhow::Result<Writes<Repeat>> {
+    let leader = nodes.address(nodes.leader(REGION).await);
     let mut clients = Vec::new();
     for _ in 0..count {
-        let channel = connect(nodes.leader_address()).await?;
+        let channel = connect(&leader).await?;
         clients.push(Repeat {
             unary: Unary::new(channel, CREATE_KEY).in_region(REGION)?,
             // A request with every field at its default.
             message: Bytes::new(),
         });
     }
-    Ok(clients)
+    Ok(Writes::new(clients, nodes.pids()))
 }
 
 fn report_group_commit(report: &mut Report, one: &Rounds, many: &Rounds) {

@@ -22,9 +22,7 @@ const OPERATIONS: [&str; 10] = [
 ];
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let (directory, keys) = (directory.path(), effort.scaled(2_000));
     let convert = |log| ["scenario", "from-audit", log];

@@ -46,9 +46,7 @@ impl fmt::Display for IdleCost {
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(program) = Program::find(report) else {
-        return Ok(());
-    };
+    let program = Program::find()?;
     let sides = UpCommand::sides(&program);
     let mut costs = [Vec::new(), Vec::new()];
     for _ in 0..effort.rounds {
@@ -92,14 +90,14 @@ async fn measure(command: &UpCommand, observed: Duration) -> anyhow::Result<Idle
     let data = data_directory()?;
     let up = command.start(Some(data.path())).await?;
     tokio::time::sleep(SETTLING_TIME).await;
-    let (before, began) = (ThreadUsage::of(up.pid)?, Instant::now());
+    let (before, began) = (ThreadUsage::of(up.pid())?, Instant::now());
     tokio::time::sleep(observed).await;
-    let used = ThreadUsage::of(up.pid)?.since(&before);
+    let used = ThreadUsage::of(up.pid())?.since(&before);
     let seconds = began.elapsed().as_secs_f64();
     let cost = IdleCost {
         cpu_percent: 100.0 * used.cpu.as_secs_f64() / seconds,
         wakeups_per_second: used.wakeups as f64 / seconds,
-        megabytes: resident_bytes(up.pid)? as f64 / 1e6,
+        megabytes: resident_bytes(up.pid())? as f64 / 1e6,
     };
     up.stop().await?;
     Ok(cost)

@@ -62,11 +62,16 @@ pub async fn decrypt(effort: &Effort, report: &mut Report) -> anyhow::Result<()>
 /// A request with a small encryption context, for a new key.
 async fn encrypt_body(server: &Server) -> anyhow::Result<Value> {
     let mut region = Region::new(connect(server.address()).await?, REGION);
-    Ok(json!({
-        "KeyId": region.create_key(CreateKeyRequest::default()).await?,
+    let key_id = region.create_key(CreateKeyRequest::default()).await?;
+    Ok(encrypt_with(&key_id))
+}
+
+pub(super) fn encrypt_with(key_id: &str) -> Value {
+    json!({
+        "KeyId": key_id,
         "Plaintext": STANDARD.encode(PLAINTEXT),
         "EncryptionContext": { "purpose": "benchmark", "tenant": "0123456789" },
-    }))
+    })
 }
 
 /// The usual load of Encrypt requests, with a new key.
@@ -75,7 +80,11 @@ pub(super) async fn encrypt_load(server: &Server) -> anyhow::Result<Load<Http1>>
     load(server, CONNECTIONS, &request).await
 }
 
-async fn load(server: &Server, connections: usize, request: &Bytes) -> anyhow::Result<Load<Http1>> {
+pub(super) async fn load(
+    server: &Server,
+    connections: usize,
+    request: &Bytes,
+) -> anyhow::Result<Load<Http1>> {
     let mut clients = Vec::new();
     for _ in 0..connections {
         clients.push(Http1::connect(server.address(), request.clone()).await?);

@@ -6,9 +6,7 @@ use crate::report::{Report, Row, Target};
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let directory = directory.path();
     let operations = effort.scaled(20_000).to_string();

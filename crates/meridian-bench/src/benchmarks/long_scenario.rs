@@ -47,9 +47,7 @@ const KINDS: [(&str, [&str; 4]); 3] = [
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let directory = directory.path();
     let repetitions = effort.scaled(250);

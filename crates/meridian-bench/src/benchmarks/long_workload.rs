@@ -31,9 +31,7 @@ timeline:
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let requests = effort.scaled(10_000);
     let files = [("long.yaml", 10 * requests), ("short.yaml", requests)];

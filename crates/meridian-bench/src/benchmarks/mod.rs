@@ -14,6 +14,7 @@ mod long_report;
 mod long_scenario;
 mod long_workload;
 pub mod memory;
+mod moto;
 mod pending_rotation;
 mod policy_wildcards;
 mod request_log;
@@ -48,6 +49,10 @@ pub enum Benchmark {
     /// Durable writes of three processes against etcd's puts
     #[value(alias = "create-alias")]
     CreateKey,
+    /// The same writes with the Raft stream against gRPC alone
+    RaftStream,
+    /// Start, Encrypt and reset against moto's server
+    Moto,
     /// From the last replica's import to PENDING_ROTATION at the primary
     PendingRotation,
     /// CPU time of an imported rotation with RSA_4096 wrapping keys, after a reset
@@ -106,6 +111,8 @@ impl Benchmark {
             }
             Benchmark::RequestLog => "Encrypt of 256 B over AWS JSON, request log on against off",
             Benchmark::CreateKey => "Durable writes: CreateKey, three processes, against etcd",
+            Benchmark::RaftStream => "Durable writes: the Raft stream against gRPC alone",
+            Benchmark::Moto => "`meridian up --ephemeral` against `moto_server`",
             Benchmark::PendingRotation => {
                 "Last import answered, to PENDING_ROTATION at the primary"
             }
@@ -145,6 +152,8 @@ impl Benchmark {
             Benchmark::CreateKey => create_key::run(effort, report).await,
             Benchmark::PendingRotation => pending_rotation::run(effort, report).await,
             Benchmark::ImportedRotation => imported_rotation::run(effort, report).await,
+            Benchmark::RaftStream => create_key::raft_stream(effort, report).await,
+            Benchmark::Moto => moto::run(effort, report).await,
             Benchmark::Memory => memory::run(effort, report).await,
             Benchmark::SteadyMemory => steady_memory::run(effort, report).await,
             Benchmark::Disk => disk::run(report).await,

@@ -7,11 +7,12 @@ use super::json_wire::{CONNECTIONS, REGION, encrypt_load};
 use crate::Effort;
 use crate::load::take_turns;
 use crate::report::{Report, Row, Target};
-use crate::server::Server;
+use crate::server::{Server, cluster_command};
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
     let on = Server::ephemeral_cluster(&[REGION], 3).await?;
-    let off = Server::without_request_log(REGION).await?;
+    let mut command = cluster_command(&[REGION], 3, None)?;
+    let off = Server::start(command.env("MERIDIAN_REQUEST_LOG", "off")).await?;
     let (mut own, mut its) = (encrypt_load(&on).await?, encrypt_load(&off).await?);
     let mut follower = None;
     for (case, target) in [("nobody follows", Some(0.97)), ("one follower", None)] {

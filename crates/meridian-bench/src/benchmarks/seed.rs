@@ -9,9 +9,7 @@ const KEYS: u64 = 10_000;
 const SECONDS_MAX: f64 = 3.0;
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let (directory, keys) = (directory.path(), effort.scaled(KEYS));
     for (case, is_replicated) in [("keys", false), ("keys in three regions", true)] {

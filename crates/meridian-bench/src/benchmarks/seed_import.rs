@@ -11,9 +11,7 @@ const ARN: &str = "arn:aws:kms:us-east-1:111122223333";
 const ROLE: &str = "arn:aws:iam::111122223333:role/orders";
 
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let (directory, keys) = (directory.path(), effort.scaled(10_000));
     let [large, small] = ["large.json", "small.json"].map(|it| ["seed", "import", it]);

@@ -29,9 +29,7 @@ struct Simulated {
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(program) = Program::find(report) else {
-        return Ok(());
-    };
+    let program = Program::find()?;
     let directory = tempfile::tempdir()?;
     let cores = std::thread::available_parallelism()?.get();
     let seeds = effort.scaled(SEEDS).to_string();

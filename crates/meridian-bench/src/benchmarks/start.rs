@@ -1,4 +1,4 @@
-//! How long a cluster takes from the start of its process until `GET /health` says yes: `meridian up`
+//! How long a cluster takes from the start of its process until it is ready: `meridian up`
 //! without keys, and one region with many.
 
 use std::path::Path;
@@ -12,9 +12,9 @@ use crate::grpc::{Repeat, Unary, connect};
 use crate::load::{Load, median};
 use crate::process::cpu_micros;
 use crate::program::Program;
-use crate::program::up::{UpCommand, wait_until_healthy};
+use crate::program::up::UpCommand;
 use crate::report::{Report, Row, Target};
-use crate::server::{Server, data_directory};
+use crate::server::{Server, cluster_command, data_directory};
 
 const CREATE_KEY: &str = "/meridian.v1.KeyManagement/CreateKey";
 const REGION: &str = "us-east-1";
@@ -30,9 +30,7 @@ const CLIENTS: u64 = 128;
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    if let Some(program) = Program::find(report) {
-        without_keys(&program, effort, report).await?;
-    }
+    without_keys(&Program::find()?, effort, report).await?;
     for (nodes, of) in [(1, "one node"), (3, "three nodes")] {
         let data = data_directory()?;
         let case = format!("{of}, first start");
@@ -61,7 +59,7 @@ async fn without_keys(
         let ratios = rounds.iter().map(|[own, other]| own[at] / other[at]);
         report.row(Row {
             case: format!("{}, {case}", sides[0].name),
-            figure: format!("{own:.0} ms to /health 200"),
+            figure: format!("{own:.0} ms until ready"),
             against: format!("{}: {other:.0} ms", sides[1].name),
             ratio: Some(median(ratios)),
             target: None,
@@ -83,7 +81,7 @@ async fn times_ms(command: &UpCommand) -> anyhow::Result<Vec<f64>> {
     let mut times = Vec::new();
     for data_dir in [None, Some(data.path()), Some(data.path())] {
         let up = command.start(data_dir).await?;
-        times.push(up.start_time.as_secs_f64() * 1000.0);
+        times.push(up.start_time().as_secs_f64() * 1000.0);
         up.stop().await?;
     }
     Ok(times)
@@ -111,18 +109,14 @@ async fn start(
     report: &mut Report,
     case: &str,
 ) -> anyhow::Result<Server> {
-    let mut server = Server::starting_cluster(&[REGION], nodes_per_region, data).await?;
-    let listens = server.age();
-    wait_until_healthy(server.address()).await?;
-    let healthy = server.age();
+    let mut command = cluster_command(&[REGION], nodes_per_region, Some(data))?;
+    let server = Server::start(&mut command).await?;
     let cpu = Duration::from_micros(cpu_micros(server.pid())?);
-    server.ready().await?;
     report.row(Row {
         case: case.to_owned(),
-        figure: format!("{} ms to /health 200", healthy.as_millis()),
+        figure: format!("{} ms until ready", server.start_time().as_millis()),
         against: format!(
-            "listens {} ms, {} ms CPU, {:.0} MiB",
-            listens.as_millis(),
+            "{} ms CPU, {:.0} MiB",
             cpu.as_millis(),
             mib(server.resident_bytes()?)
         ),

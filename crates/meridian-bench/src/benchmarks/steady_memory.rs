@@ -58,15 +58,13 @@ impl Client for KeyUser {
 
 /// Measures it.
 pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(program) = Program::find(report) else {
-        return Ok(());
-    };
+    let program = Program::find()?;
     let data = data_directory()?;
     let [command, _] = UpCommand::sides(&program);
     let up = command.start(Some(data.path())).await?;
     let mut clients = Vec::new();
     for name in REGIONS.into_iter().cycle().take(CLIENTS) {
-        let mut region = Region::new(connect(&up.address).await?, name);
+        let mut region = Region::new(connect(up.address()).await?, name);
         let key = region.create_key(CreateKeyRequest::default()).await?;
         clients.push(KeyUser {
             region,
@@ -74,14 +72,14 @@ pub async fn run(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
             iterations: 0,
         });
     }
-    let mut load = Load::new(clients, vec![up.pid]);
+    let mut load = Load::new(clients, vec![up.pid()]);
     let step = effort.scaled(ITERATIONS / 4 / SAMPLES_PER_QUARTER);
-    let mut before = mib(resident_bytes(up.pid)?);
+    let mut before = mib(resident_bytes(up.pid())?);
     for quarter in 1..=4 {
         let mut samples = Vec::new();
         for _ in 0..SAMPLES_PER_QUARTER {
             load.requests(step).await?;
-            samples.push(mib(resident_bytes(up.pid)?));
+            samples.push(mib(resident_bytes(up.pid())?));
         }
         let resident = median(samples.into_iter());
         let requests = quarter * SAMPLES_PER_QUARTER * step * REQUESTS_PER_ITERATION;

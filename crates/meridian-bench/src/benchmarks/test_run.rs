@@ -11,9 +11,7 @@ const MEMORY_MAX_MIB: f64 = 300.0;
 
 /// Compares refused calls with answered ones.
 pub async fn refused(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let (application, calls) = (this_program()?, effort.scaled(10_000).to_string());
     let answered = test_command(&application, &calls);
@@ -32,9 +30,7 @@ pub async fn refused(effort: &Effort, report: &mut Report) -> anyhow::Result<()>
 
 /// Measures the memory of one long run.
 pub async fn memory(effort: &Effort, report: &mut Report) -> anyhow::Result<()> {
-    let Some(meridian) = Program::find(report) else {
-        return Ok(());
-    };
+    let meridian = Program::find()?;
     let directory = tempfile::tempdir()?;
     let (application, calls) = (this_program()?, effort.scaled(1_000_000).to_string());
     let cost = meridian

@@ -16,6 +16,9 @@ use crate::peers::directory::Directory;
 use crate::peers::raft_stream::RaftStream;
 use crate::topology::node_name::NodeName;
 
+/// The value `off` sends every message over gRPC, for the benchmark `raft-stream`.
+const STREAM_SWITCH: &str = "MERIDIAN_RAFT_STREAM";
+
 /// The stream to each node, and the address that it leads to.
 type Streams = HashMap<NodeId, (String, RaftStream)>;
 
@@ -24,6 +27,7 @@ pub struct RaftTransport {
     region: RegionName,
     directory: Arc<Directory>,
     streams: Mutex<Streams>,
+    opens_streams: bool,
 }
 
 impl RaftTransport {
@@ -32,6 +36,7 @@ impl RaftTransport {
             region,
             directory,
             streams: Mutex::default(),
+            opens_streams: std::env::var_os(STREAM_SWITCH).is_none_or(|it| it != "off"),
         }
     }
 
@@ -61,7 +66,9 @@ impl RaftTransport {
             // Raft allows for a message that arrives twice. The future is large and seldom needed.
             let mut client = self.directory.client_to(&self.region, target, address);
             let answer = Box::pin(client.raft(message)).await.map_err(from_status)?;
-            self.open_stream(target, address);
+            if self.opens_streams {
+                self.open_stream(target, address);
+            }
             Ok(answer.into_inner().payload)
         };
         let answer = tokio::time::timeout(timeout, answer).await;

@@ -53,13 +53,12 @@ pub async fn run(
         number += 1;
         if number % KILL_EVERY == 0 {
             let struck = any_place(&mut rng);
-            cluster.kill_node(struck).await;
+            cluster.kill_nodes([struck]);
             *begun.entry("process killed".to_owned()).or_default() += 1;
-            start_all(cluster).await;
+            cluster.start_nodes([struck]);
         }
         tokio::time::sleep(extent.pause_max.mul_f64(rng.random())).await;
     }
-    start_all(cluster).await;
     let whole = async || cluster.clear_faults().await;
     eventually("the faults are cleared", GETS_ON_WITHIN, whole, |cleared| {
         *cleared
@@ -69,13 +68,6 @@ pub async fn run(
     let got_on = ledger.grows_by(20, GETS_ON_WITHIN).await;
     assert!(got_on, "the clients do not get on after the faults");
     begun
-}
-
-/// Starts what does not run, also a node that found its port still taken by the
-/// one that was killed.
-async fn start_all(cluster: &LocalCluster) {
-    let starts = NodeName::all().map(|place| cluster.start_node(place));
-    futures::future::join_all(starts).await;
 }
 
 /// A front door may be down or unable to tell.

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use meridian_proto::v1::CreateKeyRequest;
-use meridian_tests::{Client, NodeName, NodeProcesses, REGIONS, eventually};
+use meridian_tests::{Client, Entrances, LocalCluster, NodeName, REGIONS, eventually};
 use rand::seq::IteratorRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -40,15 +40,18 @@ const LIGHT_LOAD: Clients = Clients {
 };
 
 /// Logs are short, so that new nodes start from a snapshot.
-const COMPACTION: &str = "compaction_entries = 50\ncompaction_keep_entries = 10";
+const SETTINGS: [(&str, &str); 3] = [
+    ("MERIDIAN_COMPACTION_ENTRIES", "50"),
+    ("MERIDIAN_COMPACTION_KEEP_ENTRIES", "10"),
+    ("MERIDIAN_RECORD_DIR", judged::RECORD_DIR),
+];
 
 #[tokio::test]
 async fn what_was_acknowledged_survives_changes_of_members() {
     let _alone = ONE_AT_A_TIME.lock().await;
     let (rounds, seed) = (number("MERIDIAN_MEMBER_ROUNDS"), seed());
     let founders = [CHANGING, OTHER].map(|region| NodeName { region, id: 1 });
-    let settings = format!("{COMPACTION}\nrecord_dir = {:?}", judged::RECORD_DIR);
-    let cluster = NodeProcesses::start(&founders, &settings).await;
+    let cluster = LocalCluster::new(&SETTINGS).launch(founders).await;
     let ledger = Ledger::default();
     let mut drill = Drill {
         cluster: &cluster,
@@ -80,11 +83,15 @@ async fn what_was_acknowledged_survives_changes_of_members() {
     judged::check(cluster.directory()).await;
 }
 
-fn regions(cluster: &NodeProcesses, ids: &BTreeSet<u64>) -> Regions {
-    Regions::from([
-        (CHANGING, cluster.entrances(CHANGING, ids.iter().copied())),
-        (OTHER, cluster.entrances(OTHER, [1])),
-    ])
+fn regions(cluster: &LocalCluster, ids: &BTreeSet<u64>) -> Regions {
+    let entrances = |region, ids: &BTreeSet<u64>| {
+        let nodes = ids
+            .iter()
+            .map(|&id| cluster.client_of(NodeName { region, id }));
+        let endpoint = Client::new(region, &cluster.front_door(OTHER));
+        (region, Entrances::new(nodes.chain([endpoint]).collect()))
+    };
+    Regions::from([entrances(CHANGING, ids), entrances(OTHER, &[1].into())])
 }
 
 fn node(id: u64) -> NodeName {
@@ -101,7 +108,7 @@ enum Victim {
 }
 
 struct Drill<'a> {
-    cluster: &'a NodeProcesses,
+    cluster: &'a LocalCluster,
     ledger: &'a Ledger,
     /// Who the voters have to be. All of them run between two changes.
     voters: BTreeSet<u64>,
@@ -144,8 +151,7 @@ impl Drill<'_> {
 
     async fn add(&mut self, id: u64, victim: Victim) {
         let victim = self.pick(victim, id).await;
-        let address = self.cluster.start_at_new_address(node(id));
-        self.wait_until_up(id).await;
+        let address = self.cluster.start_at_new_address(node(id)).await;
         let command = format!("member add {CHANGING}/{id} --peer-address {address}");
         let cluster = self.cluster;
         let is_learner = async {
@@ -159,9 +165,8 @@ impl Drill<'_> {
 
     async fn relocate(&mut self, id: u64, victim: Victim) {
         let victim = self.pick(victim, id).await;
-        self.cluster.kill_node(node(id));
-        let address = self.cluster.start_at_new_address(node(id));
-        self.wait_until_up(id).await;
+        self.cluster.kill_nodes([node(id)]);
+        let address = self.cluster.start_at_new_address(node(id)).await;
         let command = format!("member update {CHANGING}/{id} --peer-address {address}");
         let moment = self.any_moment();
         self.change(&command, victim, moment).await;
@@ -179,12 +184,10 @@ impl Drill<'_> {
         let look = async || self.cluster.page(node(id), "/ready").await;
         let knows = |page: &Option<(u16, String)>| matches!(page, Some((503, text)) if text.contains("not a member"));
         eventually("the removed node knows it", WITHIN, look, knows).await;
-        self.cluster.kill_node(node(id));
         self.cluster.delete_node(node(id));
     }
 
     async fn remove_dead(&mut self, id: u64) {
-        self.cluster.kill_node(node(id));
         self.cluster.delete_node(node(id));
         self.repeat(&format!("member remove {CHANGING}/{id}")).await;
         self.voters.remove(&id);
@@ -215,7 +218,7 @@ impl Drill<'_> {
     async fn repeat(&self, command: &str) {
         let began = Instant::now();
         let run = async || {
-            let ended = self.cluster.run(command).await;
+            let ended = self.run(command).await;
             println!("{:.1?} {command}: {ended:?}", began.elapsed());
             ended
         };
@@ -234,9 +237,9 @@ impl Drill<'_> {
 
     async fn restart(&self, id: u64) {
         println!("killing {}", node(id));
-        self.cluster.kill_node(node(id));
+        self.cluster.kill_nodes([node(id)]);
         self.ledger.grows_by(5, DOWN_MAX).await;
-        self.cluster.start_node(node(id));
+        self.cluster.start_nodes([node(id)]);
     }
 
     /// Which node a victim is.
@@ -251,9 +254,12 @@ impl Drill<'_> {
         }
     }
 
-    async fn wait_until_up(&self, id: u64) {
-        let look = async || self.cluster.page(node(id), "/ready").await;
-        eventually("the node answers", WITHIN, look, Option::is_some).await;
+    async fn run(&self, command: &str) -> Result<String, String> {
+        let command = format!(
+            "{command} --endpoint http://{}",
+            self.cluster.front_door(OTHER)
+        );
+        self.cluster.run(&command).await
     }
 
     /// Waits until `member list` shows exactly the voters, each ready and at its address. Returns
@@ -262,7 +268,7 @@ impl Drill<'_> {
         let address = |id: &u64| (*id, self.cluster.peer_address(node(*id)));
         let wanted: BTreeMap<u64, String> = self.voters.iter().map(address).collect();
         let command = format!("member list --region {CHANGING} --output json");
-        let look = async || self.cluster.run(&command).await;
+        let look = async || self.run(&command).await;
         let leader = |listed: &Result<String, String>| leader_of(listed.as_ref().ok()?, &wanted);
         let what = format!("the members are {wanted:?}");
         let listed = eventually(&what, WITHIN, look, |it| leader(it).is_some()).await;

@@ -56,10 +56,6 @@ static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(())
 /// A strike with all that follows takes a few seconds.
 const STRIKE_MAX: Duration = Duration::from_secs(20);
 
-/// Logs are compacted every few moments, so that nodes come back to shortened
-/// logs and from snapshots.
-const COMPACTION: &str = "--compaction-entries 200 --compaction-keep-entries 50";
-
 /// Settling and checking take a while after the last fault, and longer after a
 /// long run.
 fn faults_end_within(lasts: Duration) -> Duration {
@@ -91,8 +87,13 @@ async fn what_was_acknowledged_survives_overlapping_faults() {
 }
 
 async fn start() -> LocalCluster {
-    let flags = format!("{COMPACTION} --record-dir {}", judged::RECORD_DIR);
-    LocalCluster::start(&[("MERIDIAN_LOCAL_FLAGS", &flags)]).await
+    // Logs are compacted often, so that nodes come back to shortened logs and from snapshots.
+    let settings = [
+        ("MERIDIAN_COMPACTION_ENTRIES", "200"),
+        ("MERIDIAN_COMPACTION_KEEP_ENTRIES", "50"),
+        ("MERIDIAN_RECORD_DIR", judged::RECORD_DIR),
+    ];
+    LocalCluster::start(&settings).await
 }
 
 async fn story(count: usize, seed: u64) {

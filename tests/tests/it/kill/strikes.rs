@@ -63,11 +63,10 @@ pub async fn run(cluster: &LocalCluster, ledger: &Ledger, count: usize, seed: u6
         if let Some(absent) = &absent {
             struck.remove(&absent.place);
         }
-        strike.kill(cluster).await;
+        cluster.kill_nodes(strike.places());
         killed += struck.len();
         ledger.grows_by(rng.random_range(0..15), AWAY_MAX).await;
-        let starts = struck.iter().map(|place| cluster.start_node(*place));
-        futures::future::join_all(starts).await;
+        cluster.start_nodes(struck);
     }
     if let Some(absent) = absent {
         absent.bring_back(cluster).await;
@@ -105,17 +104,6 @@ impl Strike {
             Strike::Everything => true,
         })
     }
-
-    async fn kill(self, cluster: &LocalCluster) {
-        match self {
-            Strike::Region(region) => drop(cluster.script(&["kill", region]).await),
-            Strike::Everything => drop(cluster.script(&["kill"]).await),
-            Strike::Node(_) | Strike::Majority(_) => {
-                let kills = self.places().map(|place| cluster.kill_node(place));
-                futures::future::join_all(kills).await;
-            }
-        }
-    }
 }
 
 /// A node that is kept away until its peers can no longer send it the entries
@@ -130,7 +118,7 @@ impl Absent {
         let look = async || cluster.gauges(place).await;
         let gauges = eventually("the node answers", GETS_ON_WITHIN, look, Option::is_some).await;
         let last_log = gauges.expect("it was accepted").last_log();
-        cluster.kill_node(place).await;
+        cluster.kill_nodes([place]);
         Absent { place, last_log }
     }
 
@@ -151,7 +139,7 @@ impl Absent {
         let beyond = |purged: &Vec<u64>| purged.iter().all(|purged| *purged > last_log + SLACK);
         let what = format!("the peers of {place} forget what follows entry {last_log}");
         let purged = eventually(&what, COMPACTED_WITHIN, purged, beyond).await;
-        cluster.start_node(place).await;
+        cluster.start_nodes([place]);
         let least = purged.into_iter().min().unwrap_or_default();
         let look = async || cluster.gauges(place).await;
         let caught_up = |gauges: &Option<_>| is_beyond(gauges, least);

@@ -79,3 +79,10 @@ class Newcomer:
         said = self.run(f"{meridian} test --profile instant -- '{sys.executable}' application.py")
         assert "your application survives" in said
         assert "4 of 4 requests succeeded" in said
+
+    def check_rotation_example(self) -> None:
+        """Runs a copy of the example as its header says, in the activated virtual environment."""
+        self.run(f"cp -R '{ROOT}/examples' . && pip install boto3 cryptography")
+        said = self.run("meridian test --profile aws-typical -- python examples/rotate_boto3.py")
+        assert "rotated to" in said
+        assert "your application survives" in said

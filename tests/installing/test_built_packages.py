@@ -78,6 +78,7 @@ def test_pip_installs_the_wheel(user):
     path = user.env["PATH"]
     user.run(documented(PIP_INSTALL))
     user.check_command()
+    user.check_rotation_example()
 
     # The package finds its program also if the environment is not activated.
     user.run("pip install pytest")

@@ -72,6 +72,7 @@ def test_pip_installs_from_a_git_url(user):
     user.activate_venv()
     user.run(documented('pip install "git+$REPOSITORY#subdirectory=clients/python"'))
     check_without_sources(user)
+    user.check_rotation_example()
     user.run("pip install pytest")
     shutil.copytree(ROOT / "clients/python/tests", user.directory / "tests")
     inactive = user.env["PATH"].partition(os.pathsep)[2]

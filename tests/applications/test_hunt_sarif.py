@@ -37,6 +37,7 @@ def alerts(sarif, root):
         yield file, lines[location["region"]["startLine"] - 1].strip()
 
 
+@pytest.mark.slow
 def test_paths_start_at_the_repository_and_accepted_findings_are_left_out(tmp_path):
     (tmp_path / "my service").mkdir()
     project = Project.of_files(tmp_path / "my service", {"test_app.py": APPLICATION})

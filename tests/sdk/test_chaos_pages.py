@@ -147,6 +147,8 @@ def test_the_key_list_and_the_verdict_are_unchanged(cluster, key):
     assert "alias/b" in whole
     shorten(cluster)
     assert cluster.command(*command) == whole
+    # A verdict waits for the faults to end.
+    cluster.heal()
     status, verdict = cluster.http("POST", "/chaos/verdict")
     assert status == 200
     assert "violation" not in json.loads(verdict)

@@ -57,6 +57,7 @@ def test_uses_in_another_region_do_not_count(kms, cluster):
     assert usage(kms, key_id) == {}
 
 
+@pytest.mark.slow
 def test_a_use_at_any_node_is_known_to_the_region_before_long(kms, cluster):
     key_id = create_key(kms)["KeyId"]
     region = cluster.region_status("us-east-1")

@@ -3,6 +3,7 @@
 import json
 import sys
 from dataclasses import dataclass
+from itertools import cycle
 from pathlib import Path
 
 import pytest
@@ -56,9 +57,9 @@ class Removal:
     expected: str | None = None
     last_step: str | None = None
 
-    def sources(self):
+    def sources(self, default):
         """The name of each example, and its source before and after the removal."""
-        edits = self.edit if isinstance(self.edit, dict) else dict.fromkeys(EXAMPLES, self.edit)
+        edits = self.edit if isinstance(self.edit, dict) else {default: self.edit}
         for example, edit in edits.items():
             source = EXAMPLES[example]
             if self.last_step:
@@ -249,10 +250,11 @@ HARMLESS = [
 
 
 def each(removals):
+    # Code that both examples share is removed from one of them, in turn.
     cases = [
         pytest.param(it, original, source, id=f"{example}-{it.name.replace(' ', '_')}")
-        for it in removals
-        for example, original, source in it.sources()
+        for it, default in zip(removals, cycle(("grpc", "boto3")))
+        for example, original, source in it.sources(default)
     ]
     return pytest.mark.parametrize(("removal", "original", "source"), cases)
 

@@ -46,6 +46,7 @@ def user(newcomer):
         "CARGO_INSTALL_ROOT": str(newcomer.directory / "cargo"),
         "CARGO_TARGET_DIR": str(CACHE / "target"),
         "CARGO_PROFILE_RELEASE_OPT_LEVEL": "0",
+        "CARGO_PROFILE_RELEASE_CODEGEN_UNITS": "16",
     }
     newcomer.add_to_path(newcomer.directory / "cargo/bin")
     return newcomer

@@ -194,10 +194,9 @@ class Terminal(Cluster):
         return text.replace("127.0.0.1:4599", self.address)
 
     def _run(self, commands: str) -> str:
-        path = f"{self.directory}:{Path(sys.executable).parent}:{os.environ['PATH']}"
         script = f"set -eauo pipefail\n. ./variables\n{self.here(commands)}\n{SAVE_VARIABLES}"
         # With its own state directory, `meridian down --all` stops only this page's clusters.
-        own = {"PATH": path, "PYTHONPATH": PACKAGE, "XDG_STATE_HOME": str(self.directory / "state")}
+        own = {"PYTHONPATH": PACKAGE, "XDG_STATE_HOME": str(self.directory / "state")}
         finished = subprocess.run(
             ["bash", "-c", script],
             cwd=self.directory,
@@ -213,7 +212,9 @@ class Terminal(Cluster):
 
 
 @pytest.fixture
-def terminal(tmp_path: Path) -> Iterator[Terminal]:
+def terminal(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Terminal]:
+    # The init scripts of `meridian up` need the AWS CLI, too.
+    monkeypatch.setenv("PATH", f"{tmp_path}:{Path(sys.executable).parent}", prepend=os.pathsep)
     terminal = Terminal(tmp_path)
     try:
         yield terminal

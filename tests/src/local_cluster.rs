@@ -137,11 +137,12 @@ impl LocalCluster {
         self.settings.push((name.into(), value.into()));
     }
 
-    /// Starts those of the nodes that do not run, and does not wait until they serve.
+    /// Starts nodes, and does not wait until they serve.
     pub fn start_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
         let mut processes = self.processes.borrow_mut();
         for node in nodes {
-            processes.entry(node).or_insert_with(|| self.spawn(node));
+            assert!(!processes.contains_key(&node), "{node} was running");
+            processes.insert(node, self.spawn(node));
         }
     }
 
@@ -181,7 +182,7 @@ impl LocalCluster {
             .expect("the binary can be run")
     }
 
-    /// Sends `SIGKILL` to those of the nodes that run, and waits for their exit.
+    /// Sends `SIGKILL` to running nodes, and waits for their exit.
     pub fn kill_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
         for node in self.signal(nodes, Signal::KILL) {
             let process = self.processes.borrow_mut().remove(&node);
@@ -189,7 +190,7 @@ impl LocalCluster {
         }
     }
 
-    /// Sends `SIGTERM` to those of the nodes that run, which must exit with success.
+    /// Sends `SIGTERM` to running nodes, which must exit with success.
     pub async fn stop_nodes(&self, nodes: impl IntoIterator<Item = NodeName>) {
         for node in self.signal(nodes, Signal::TERM) {
             let look = async || {
@@ -209,12 +210,13 @@ impl LocalCluster {
     fn signal(&self, nodes: impl IntoIterator<Item = NodeName>, signal: Signal) -> Vec<NodeName> {
         let mut signalled = Vec::new();
         for node in nodes {
-            if let Some(process) = self.processes.borrow_mut().get_mut(&node) {
-                let status = process.try_wait().expect("it is a child");
-                assert_eq!(status, None, "{node} has exited by itself");
-                kill_process(Pid::from_child(process), signal).expect("it is a child");
-                signalled.push(node);
-            }
+            let mut processes = self.processes.borrow_mut();
+            let process = processes.get_mut(&node);
+            let process = process.unwrap_or_else(|| panic!("{node} was not started"));
+            let status = process.try_wait().expect("it is a child");
+            assert_eq!(status, None, "{node} has exited by itself");
+            kill_process(Pid::from_child(process), signal).expect("it is a child");
+            signalled.push(node);
         }
         signalled
     }

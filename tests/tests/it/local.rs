@@ -120,6 +120,14 @@ async fn starting_again_starts_what_does_not_run() {
         "{again}"
     );
 
+    for (command, stopped) in [("stop", 3), ("start", 0), ("kill", 3)] {
+        script.run(&[command, EU]);
+        let (_, status) = script.try_run(&["status"]);
+        let down = status.lines().filter(|it| it.ends_with(": not running"));
+        let regions: Vec<&str> = down.filter_map(|it| it.split(' ').next()).collect();
+        assert_eq!(regions, vec![EU; stopped], "{command}: {status}");
+    }
+
     let (known, refusal) = script.try_run(&["start", "nowhere-1"]);
     assert!(!known && refusal.contains("nowhere-1"), "{refusal}");
 }

@@ -209,7 +209,7 @@ const DEV_ARROWS: &[(&str, &[&str])] = &[
 /// Every crate may use these.
 const TEXT: [&str; 2] = ["meridian-escape", "meridian-input"];
 
-/// They look at the product from outside; no other crate depends on them.
+/// They look at the product from outside; no product crate depends on them.
 const OUTSIDE: [&str; 2] = ["meridian-bench", "meridian-tests"];
 
 /// Who alone may name a dependency in its manifest.
@@ -224,7 +224,8 @@ fn allowed(from: &str, to: &str, dev: bool) -> bool {
         let row = table.iter().find(|(name, _)| *name == from);
         row.is_some_and(|(_, targets)| targets.contains(&to))
     };
-    TEXT.contains(&to) || in_table(ARROWS) || dev && in_table(DEV_ARROWS)
+    let is_launcher = (from, to) == ("meridian-bench", "meridian-tests");
+    is_launcher || TEXT.contains(&to) || in_table(ARROWS) || dev && in_table(DEV_ARROWS)
 }
 
 /// What `cargo metadata` shows that the tables do not allow.
@@ -254,7 +255,7 @@ fn wrong_arrows(metadata: &Value) -> Vec<String> {
             {
                 wrong.push(format!("{from} names {to}, which belongs to another crate"));
             }
-            if !names.contains(&to) || is_outside(from) {
+            if !names.contains(&to) || is_outside(from) && !is_outside(&to) {
                 continue;
             }
             if !allowed(from, &to, dev) {

@@ -63,7 +63,7 @@ pub async fn run(cluster: &LocalCluster, ledger: &Ledger, count: usize, seed: u6
         if let Some(absent) = &absent {
             struck.remove(&absent.place);
         }
-        cluster.kill_nodes(strike.places());
+        cluster.kill_nodes(struck.clone());
         killed += struck.len();
         ledger.grows_by(rng.random_range(0..15), AWAY_MAX).await;
         cluster.start_nodes(struck);

@@ -1,5 +1,5 @@
 //! A connection that carries only Raft messages, as plain frames over TLS. Every write waits for
-//! one such message, and as a gRPC call it costs several times the CPU.
+//! one such message, and as a gRPC call it costs more CPU: see the benchmark `raft-stream`.
 //!
 //! A stream is only a shortcut. It has no errors of its own: whatever goes wrong closes it, and the
 //! sender repeats the message over gRPC, which reports the cause and checks idle connections.

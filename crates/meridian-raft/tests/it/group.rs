@@ -44,6 +44,10 @@ async fn three_nodes_elect_one_leader_and_apply_the_same_in_the_same_order() {
 async fn a_follower_refuses_and_names_the_leader() {
     let mut cluster = Cluster::ephemeral(3);
     cluster.start_all().await;
+    // A follower's status has the leader from the first heartbeat on. Its errors name the
+    // leader only when it also has the membership entry.
+    let index = cluster.propose("first").await;
+    cluster.all_agree_at(index).await;
     let leader = cluster.leader().await;
     let follower = &cluster.nodes[&others(leader)[0]];
     let leader = Some(leader);

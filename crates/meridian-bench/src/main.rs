@@ -86,6 +86,7 @@ async fn main() -> anyhow::Result<()> {
     if cfg!(debug_assertions) {
         eprintln!("These figures are of a debug build; use `cargo run --release`.");
     }
+    program::Program::build()?;
     let effort = Effort {
         rounds: cli.rounds,
         round: Duration::from_millis(cli.round_ms),

@@ -16,6 +16,8 @@ use crate::process::{cpu_micros, peak_resident_bytes};
 /// How often the memory of the running program is read.
 const POLL: Duration = Duration::from_millis(2);
 
+const PATH_VARIABLE: &str = "MERIDIAN_BIN";
+
 /// The `meridian` program.
 pub struct Program(PathBuf);
 
@@ -38,14 +40,35 @@ impl fmt::Display for Cost {
 }
 
 impl Program {
-    /// The one in `MERIDIAN_BIN`, or else the one beside this program, which is built if it is missing.
+    /// Under `cargo run`, builds the default program with this one's profile, so that no outdated
+    /// build is measured.
     ///
     /// # Errors
-    /// It does not exist or compile.
+    /// It does not compile.
+    pub fn build() -> anyhow::Result<()> {
+        let (None, Some(cargo)) = (std::env::var_os(PATH_VARIABLE), std::env::var_os("CARGO"))
+        else {
+            return Ok(());
+        };
+        let mut cargo = Command::new(cargo);
+        cargo.args(["build", "--package", "meridian"]);
+        if let Some(profile) = default_path()?.parent().and_then(Path::file_name)
+            && profile != "debug"
+        {
+            cargo.arg("--profile").arg(profile);
+        }
+        anyhow::ensure!(cargo.status()?.success(), "cannot build meridian");
+        Ok(())
+    }
+
+    /// The one in `MERIDIAN_BIN`, or else the one beside this program.
+    ///
+    /// # Errors
+    /// It does not exist.
     pub fn find() -> anyhow::Result<Program> {
-        let path = match std::env::var_os("MERIDIAN_BIN") {
+        let path = match std::env::var_os(PATH_VARIABLE) {
             Some(named) => named.into(),
-            None => built_with_own_profile()?,
+            None => default_path()?,
         };
         let found = path.canonicalize().map(Program);
         found.with_context(|| format!("cannot find {}", path.display()))
@@ -131,17 +154,6 @@ impl Program {
     }
 }
 
-fn built_with_own_profile() -> anyhow::Result<PathBuf> {
-    let path = std::env::current_exe()?.with_file_name("meridian");
-    if !path.exists() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--package", "meridian"]);
-        if let Some(profile) = path.parent().and_then(Path::file_name)
-            && profile != "debug"
-        {
-            cargo.arg("--profile").arg(profile);
-        }
-        anyhow::ensure!(cargo.status()?.success(), "cannot build meridian");
-    }
-    Ok(path)
+fn default_path() -> std::io::Result<PathBuf> {
+    Ok(std::env::current_exe()?.with_file_name("meridian"))
 }

@@ -84,6 +84,7 @@ def test_a_broken_variant_fails_with_its_cause(service, edit, cause, symptoms):
     assert lacks_material == (edit == NO_OLD_MATERIAL)
 
 
+@pytest.mark.slow
 def test_the_scenario_is_saved_beside_an_edited_one(service):
     service.edit(*NO_FAILOVER)
     service.edit(*NO_TIMEOUT)

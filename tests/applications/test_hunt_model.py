@@ -26,7 +26,7 @@ CASES = [
     ("new_key", "rare-staleness", [("stale-read", "not find"), ("stale-read", "after another")]),
 ]
 # On a busy machine, the application stays below the quota.
-MARKS = {"pages": [], "quota": [pytest.mark.slow, pytest.mark.serial]}
+MARKS = {"quota": pytest.mark.serial}
 
 
 def hunt(directory, test, kind, **variables):
@@ -39,9 +39,10 @@ def hunt(directory, test, kind, **variables):
     return project, [it for it in found if not it["id"].startswith("gives-up")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("test", "kind", "expected"),
-    [pytest.param(*it, id=it[0], marks=MARKS.get(it[0], pytest.mark.slow)) for it in CASES],
+    [pytest.param(*it, id=it[0], marks=MARKS.get(it[0], ())) for it in CASES],
 )
 def test_a_mistake_is_found_and_repeats(tmp_path, test, kind, expected):
     project, found = hunt(tmp_path, test, kind)

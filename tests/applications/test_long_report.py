@@ -3,10 +3,13 @@
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from cluster import binary
 from test_console import look
 
 
+@pytest.mark.slow
 def test_a_browser_unpacks_and_draws_a_long_report(tmp_path: Path):
     simulate = [binary(), "simulate", "--seed", "7", "--operations", "1000", "--report", tmp_path]
     subprocess.run(simulate, check=True, capture_output=True, timeout=120)

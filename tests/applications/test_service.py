@@ -138,6 +138,7 @@ def test_a_service_that_dies_or_never_gets_ready_is_reported_with_its_output(
     assert failure in printed and "last words" in printed
 
 
+@pytest.mark.slow
 def test_a_service_that_runs_elsewhere_is_rehearsed_on_its_own_cluster(service, running):
     check = {"holds": {"key": "alias/orders", "in": ["eu-west-1"], "key_state": "Enabled"}}
     service.write_scenario(

@@ -28,7 +28,7 @@ QUICK = (
     "the page runs no script but its own",
     "a key is found by the keyboard alone",
 )
-QUICK_VIEWS = ("a failed request is listed", "a key shows its ARNs")
+QUICK_VIEWS = ("a failed request is listed", "an alias that arrives", "a key shows its ARNs")
 
 
 def look(name: str, only: tuple[str, ...] = (), **variables: str) -> None:

@@ -62,6 +62,31 @@ test("a failed request is listed with its reason, and can be filtered and opened
   assert.deepEqual(page.complaints, []);
 });
 
+test("an alias that arrives after a request reaches its row and the filter", async () => {
+  const page = await open("about:blank");
+  let releaseEvents;
+  const released = new Promise((resolve) => (releaseEvents = resolve));
+  await page.route("**/events", (route) => released.then(() => route.continue()));
+  await page.goto(`${endpoint}/#view=requests`);
+  await page.getByRole("heading", { name: "Requests" }).waitFor();
+  const KeyId = await replicatedKey("late");
+  await encrypt(KeyId, { sent: "early" });
+  await row(page, /Encrypt mrk-\S+ sent=early/).waitFor();
+  releaseEvents();
+  await row(page, /Encrypt alias\/late sent=early/).waitFor();
+
+  // From here on, only events can redraw the list.
+  const body = `data: ${JSON.stringify(await (await fetch(`${endpoint}/requests`)).json())}\n\n`;
+  await page.route("**/requests/stream", (route) => route.fulfill({ body }));
+  await page.reload();
+  await page.getByLabel("Filter requests").fill("alias/renamed sent=early");
+  await page.getByText("No request matches").waitFor();
+  await us.send(new kms.DeleteAliasCommand({ AliasName: "alias/late" }));
+  await us.send(new kms.CreateAliasCommand({ AliasName: "alias/renamed", TargetKeyId: KeyId }));
+  await row(page, /Encrypt alias\/renamed sent=early/).waitFor();
+  assert.deepEqual(page.complaints, []);
+});
+
 test("a key shows its ARNs, aliases, policy, tags and grants, and decrypts in another region", async () => {
   const KeyId = await replicatedKey("billing", {
     Tags: [{ TagKey: "team", TagValue: "payments" }],

@@ -1,12 +1,13 @@
 // One request in the table: a summary, the reason if it failed, and details on demand.
 
-import { element, tag, unbroken } from "#page/dom.js";
+import { element, tag, unbroken, update } from "#page/dom.js";
 import { copyable, facts, latency, localTime, muted } from "#page/live/facts.js";
 import { link } from "#page/live/navigation.js";
 import { aliasOf, contextPairs, hasFailed, keyOf } from "#page/live/request_log.js";
 import { short } from "#page/words.js";
 
 /** @import { Cluster, RequestRecord } from "#page/live/types.js" */
+/** @typedef {{ element: HTMLElement, updateAlias: (cluster: Cluster) => void }} RequestRow */
 
 export const COLUMNS = {
   time: "Time",
@@ -26,19 +27,20 @@ export const reasonText = (text) => [element("b", {}, "Reason: "), unbroken(text
  * @param {RequestRecord} record
  * @param {Cluster} cluster
  * @param {() => void} onOpen
- * @returns {HTMLElement}
+ * @returns {RequestRow}
  */
 export function requestRow(record, cluster, onOpen) {
   const time = localTime(record.time_ms).slice(11);
   const toggle = element("button", { "type": "button", "aria-expanded": "false" }, time);
   const context = contextPairs(record.encryption_context).join(", ");
+  let alias = aliasOf(record, cluster);
   /** @type {Record<string, [unknown, (string | undefined)?]>} The content, and the full text. */
   const cells = {
     time: [toggle],
     region: [record.region],
     caller: [callerName(record), record.caller],
     operation: [record.operation, record.operation],
-    key: [keyLink(record, cluster), record.key_arn ?? record.key_id],
+    key: [keyLink(record, alias), record.key_arn ?? record.key_id],
     context: [context && element("code", {}, context), context],
     result: [hasFailed(record) ? tag("bad", record.result) : tag("good", "OK"), record.result],
     latency: [latency(record.latency_ms)],
@@ -65,7 +67,15 @@ export function requestRow(record, cluster, onOpen) {
     group.append(wideRow("opened", details(record)));
     onOpen();
   });
-  return group;
+  return {
+    element: group,
+    updateAlias(cluster) {
+      const current = aliasOf(record, cluster);
+      if (current === alias) return;
+      alias = current;
+      update(summary.querySelector(".of-key"), keyLink(record, alias));
+    },
+  };
 }
 
 /**
@@ -85,13 +95,13 @@ function callerName({ caller, client }) {
 
 /**
  * @param {RequestRecord} record
- * @param {Cluster} cluster
+ * @param {string | undefined} alias
  */
-function keyLink(record, cluster) {
+function keyLink(record, alias) {
   const key = keyOf(record);
   const given = (record.key_id ?? record.key_arn)?.replace(/^arn:([^:]*:){4}(key\/)?/, "");
   if (!key) return given;
-  const name = given?.startsWith("alias/") ? given : aliasOf(record, cluster);
+  const name = given?.startsWith("alias/") ? given : alias;
   return link({ view: "key", key }, name ?? short(key.split("/")[1]));
 }
 

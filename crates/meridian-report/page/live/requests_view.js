@@ -9,6 +9,7 @@ import { COLUMNS, requestRow } from "#page/live/request_row.js";
 import { count, grouped } from "#page/words.js";
 
 /** @import { Api, CallError, Cluster, Look, RequestRecord, View } from "#page/live/types.js" */
+/** @import { RequestRow } from "#page/live/request_row.js" */
 
 const PAGE_ROWS = 100;
 
@@ -23,7 +24,10 @@ export function requestsView(api, look, redraw) {
   /** @type {RequestRecord[] | undefined} The list at the time of the pause. */
   let paused;
   let limit = PAGE_ROWS;
-  /** @type {{ records?: RequestRecord[], filters?: string, limit?: number }} */
+  /**
+   * @type {{ records?: RequestRecord[], filters?: string, limit?: number, cluster?: Cluster,
+   *   learned?: number }}
+   */
   let drawn = {};
 
   const search = searchBox(look, "Filter requests", "Filter by operation, key, caller, context…");
@@ -55,9 +59,12 @@ export function requestsView(api, look, redraw) {
   function drawList(cluster) {
     const records = paused ?? stream.records;
     const filters = JSON.stringify([look.filter, look.region, look.result, ownReads.checked]);
+    // Aliases come with the events, which may arrive after the requests that they name.
+    const { learned } = cluster;
+    const hasNewEvents = !paused && (cluster !== drawn.cluster || learned !== drawn.learned);
     if (filters !== drawn.filters) limit = PAGE_ROWS;
-    else if (records === drawn.records && limit === drawn.limit) return;
-    drawn = { records, filters, limit };
+    else if (records === drawn.records && limit === drawn.limit && !hasNewEvents) return;
+    drawn = { records, filters, limit, cluster, learned };
     const found = filtered(records, { ...look, showsOwnReads: ownReads.checked }, cluster);
     rows.draw(found.slice(0, limit), cluster);
     const failed = grouped(found.filter(hasFailed).length);
@@ -102,6 +109,7 @@ export function requestsView(api, look, redraw) {
     leave() {
       stream.close();
       paused = undefined;
+      drawn.cluster = undefined;
     },
   };
 }
@@ -185,7 +193,7 @@ function requestTable(onOpen) {
   const head = element("thead", { role: "rowgroup" }, element("tr", { role: "row" }, headings));
   /** @type {HTMLElement} */
   const table = element("table", { role: "table", hidden: true }, head);
-  /** @type {Map<string, HTMLElement>} */
+  /** @type {Map<string, RequestRow>} */
   let rows = new Map();
   return {
     element: table,
@@ -198,11 +206,12 @@ function requestTable(onOpen) {
       rows = new Map(
         records.map((it) => [it.id, old.get(it.id) ?? requestRow(it, cluster, onOpen)]),
       );
-      for (const [id, row] of old) if (!rows.has(id)) row.remove();
+      for (const [id, row] of old) if (!rows.has(id)) row.element.remove();
       let previous = head;
       for (const row of rows.values()) {
-        if (previous.nextSibling !== row) previous.after(row);
-        previous = row;
+        row.updateAlias(cluster);
+        if (previous.nextSibling !== row.element) previous.after(row.element);
+        previous = row.element;
       }
       table.hidden = !records.length;
     },

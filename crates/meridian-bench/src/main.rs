@@ -1,7 +1,7 @@
 //! The benchmarks of Meridian: figures, and ratios that hold on any machine.
 //!
-//!     cargo run --release -p meridian-bench              # all of them
-//!     cargo run --release -p meridian-bench -- create-key start
+//!     cargo run --profile dist -p meridian-bench              # all of them
+//!     cargo run --profile dist -p meridian-bench -- create-key start
 //!
 //! Absolute figures say more about the machine than about the program, so each
 //! one is set beside something measured in the same run: the two take turns,
@@ -84,7 +84,7 @@ async fn main() -> anyhow::Result<()> {
         return serve.run().await;
     }
     if cfg!(debug_assertions) {
-        eprintln!("These figures are of a debug build; use `cargo run --release`.");
+        eprintln!("These figures are of a debug build; use `cargo run --profile dist`.");
     }
     program::Program::build()?;
     let effort = Effort {

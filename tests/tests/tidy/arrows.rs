@@ -172,6 +172,8 @@ const ARROWS: &[(&str, &[&str])] = &[
             "meridian-sim",
         ],
     ),
+    // For the cluster launcher. Its arrows to the product's crates are not listed: see `OUTSIDE`.
+    ("meridian-bench", &["meridian-tests"]),
     // A client like any other: it starts the program, and signs its requests.
     ("meridian-testing", &["meridian-iam"]),
     (
@@ -224,8 +226,7 @@ fn allowed(from: &str, to: &str, dev: bool) -> bool {
         let row = table.iter().find(|(name, _)| *name == from);
         row.is_some_and(|(_, targets)| targets.contains(&to))
     };
-    let is_launcher = (from, to) == ("meridian-bench", "meridian-tests");
-    is_launcher || TEXT.contains(&to) || in_table(ARROWS) || dev && in_table(DEV_ARROWS)
+    TEXT.contains(&to) || in_table(ARROWS) || dev && in_table(DEV_ARROWS)
 }
 
 /// What `cargo metadata` shows that the tables do not allow.

@@ -39,6 +39,8 @@ test("what the key may not do is refused in words", async () => {
   await page.getByLabel("Alias").fill("mine");
   await button(page, "Create").click();
   await page.getByRole("heading", { name: /^mine/, level: 2 }).waitFor();
+  // This tab imports the material, and the next test decrypts with the replica.
+  await page.locator(".key table", { hasText: /M1current.*(imported){2}/ }).waitFor();
   await page.getByText("All actions").click();
   await page.getByLabel("Show commands instead").check();
   await page.getByRole("button", { name: /^Disable.*us-east-1/ }).click();

@@ -124,7 +124,7 @@ def hunt(program: Path, project: Path, flags: str = "", tests: str = "") -> Json
         "findings": {
             name: pick(it, "severity kind test location accepted")
             for it in findings
-            for name in it.get("aliases") or [it["id"]]
+            for name in (it["id"], *it.get("aliases", []))
         },
         "again": {it["id"]: it["again"] for it in findings},
         "json": fields(document),

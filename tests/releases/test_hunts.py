@@ -20,15 +20,16 @@ def expected(project):
 
 
 def test_the_scenario_of_every_finding_is_valid(project, expected):
-    scenarios = [f".meridian-hunt/{it}.yaml" for it in expected["findings"]]
+    scenarios = [f".meridian-hunt/{it}.yaml" for it in expected["again"]]
     output(PROGRAM, "scenario", "check", *scenarios, cwd=project)
 
 
 def test_the_baseline_accepts_a_finding(project, expected):
     found = hunt(PROGRAM, project, "--only=refused-calls", "test_app.py::test_keys")
-    [(name, finding)] = found["findings"].items()
-    assert name in expected["findings"]
-    assert (finding["accepted"], found["exit code"]) == (True, 0)
+    [name] = found["again"]
+    # The ID that the release printed is now the finding's ID or one of its aliases.
+    assert len(found["findings"].keys() & expected["again"].keys()) == 1
+    assert (found["findings"][name]["accepted"], found["exit code"]) == (True, 0)
 
 
 @pytest.mark.slow

@@ -98,9 +98,11 @@ SESSION = [
     "key import alias/orders --random --all-regions",
     "key rotate alias/orders",
     "key show alias/orders",
+    "key wait alias/orders --state Enabled",
     "key list",
     "clock show",
     "clock advance 1h",
+    "clock advance 1h --keep-sessions",
     "status",
     "GET /health",
     "GET /regions",
@@ -260,6 +262,11 @@ CHAOS_COMMANDS = f"""
     latency {US} {EU} 20ms --distribution log-normal --deviation 5ms --max 1s
     drop {EU} --first 1
     refuse {EU} SlowDown --status-code 429
+    hang {EU} --operation Sign
+    delay-response {EU} 20ms
+    short-pages {EU}
+    disconnect {EU} --operation Sign
+    refuse {EU} Throttling --service sts
 """
 
 

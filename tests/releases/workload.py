@@ -23,14 +23,50 @@ MESSAGE = b64encode(b"stored by an earlier release").decode()
 CONTEXT = {"purpose": "upgrade"}
 
 MATERIAL = b64encode(bytes(range(32))).decode()
+FIXED_KEYS = [
+    {"id": f"mrk-{number:032x}", "account": ACCOUNT, "region": US, "replicas": [EU]}
+    | {"origin": origin, "materials": [{"bytes": MATERIAL}]}
+    for number, origin in enumerate(("AWS_KMS", "EXTERNAL"), 1)
+]
+KEY_IN_USE = {
+    "name": "in-use",
+    "account": ACCOUNT,
+    "region": US,
+    "replicas": [EU],
+    "origin": "EXTERNAL",
+    "aliases": ["alias/in-use"],
+    "materials": [
+        {"number": 1, "state": "NON_CURRENT", "description": "first"},
+        {"number": 2, "state": "CURRENT", "expires_by_region": {EU: "300d"}},
+        {"number": 3, "state": "PENDING_ROTATION", "regions": [US]},
+    ],
+    "overrides": {EU: {"state": "Disabled", "description": "standby"}},
+}
+ROUNDS = ("snapshot", "tail")
 SEED = {
-    "version": 1,
+    "version": 4,
     "cloud_hsm_clusters": HSM_CLUSTERS,
-    "accounts": [{"id": ACCOUNT, "organization": {"id": "o-a1b2c3d4e5"}}],
+    "accounts": [
+        {
+            "id": ACCOUNT,
+            "organization": {"id": "o-a1b2c3d4e5"},
+            "oidc_providers": [{"url": "https://seeded.example.com"}],
+            "users": [
+                {
+                    "name": f"seeded-{it}",
+                    "access_keys": [{"id": f"AKIA{it.upper():A<16}", "secret": it}],
+                }
+                for it in ROUNDS
+            ],
+        }
+    ],
     "keys": [
-        {"id": f"mrk-{number:032x}", "account": ACCOUNT, "region": US, "replicas": [EU]}
-        | {"origin": origin, "materials": [{"bytes": MATERIAL}]}
-        for number, origin in enumerate(("AWS_KMS", "EXTERNAL"), 1)
+        *FIXED_KEYS,
+        KEY_IN_USE,
+        *(
+            {"name": it, "account": ACCOUNT, "region": US, "aliases": [f"alias/seeded-{it}"]}
+            for it in ROUNDS
+        ),
     ],
 }
 LOCAL_KMS_KEY = "00000000-0000-4000-8000-000000000002"
@@ -98,6 +134,8 @@ class Workload:
         self.imported("expired", valid_for_s=HOUR_S)
         self.advance(2 * HOUR_S)
         self.round("tail")
+        # Longer than the last session lasts.
+        self.cluster.command("clock", "advance", "2h", "--keep-sessions")
 
     def round(self, name: str) -> None:
         self.key_specs()
@@ -108,6 +146,7 @@ class Workload:
         self.kms("DescribeKey", KeyId={"snapshot": "alias/aws/s3", "tail": "alias/aws/ebs"}[name])
         self.principals(name)
         self.recreated_role(name)
+        self.changed_seed(name)
 
     def kms(self, operation: str, region: str = US, **request: Any) -> Json:
         """Retries, since most calls need an earlier change to have reached another region."""
@@ -161,8 +200,9 @@ class Workload:
 
     def fixed_material(self) -> None:
         """The keys of `SEED`, and one with LocalStack's tags."""
-        for key in SEED["keys"]:
+        for key in FIXED_KEYS:
             self.encrypt(key["id"], EU)
+        self.encrypt("alias/in-use")
         self.encrypt(self.create("custom ID and material", Tags=LOCALSTACK_TAGS))
 
     def rotates_automatically(self) -> None:
@@ -357,7 +397,10 @@ class Workload:
         )
         service = {"snapshot": "autoscaling", "tail": "rds"}[name]
         linked = self.iam("CreateServiceLinkedRole", AWSServiceName=f"{service}.amazonaws.com")
+        issuer = {"Url": f"https://{name}.example.com", "ClientIDList.member.1": name}
+        provider = self.iam("CreateOpenIDConnectProvider", **issuer)["OpenIDConnectProviderArn"]
         for request in [
+            {"Action": "GetOpenIDConnectProvider", "OpenIDConnectProviderArn": provider},
             {"Action": "GetRole", "RoleName": linked["RoleName"]},
             {"Action": "GetUserPolicy", "UserName": name, "PolicyName": "inline"},
             {"Action": "ListAccessKeys", "UserName": name},
@@ -382,6 +425,16 @@ class Workload:
         self.kms("CreateGrant", KeyId=key, Operations=["Decrypt"], GranteePrincipal=role)
         self.iam("DeleteRole", RoleName=f"recreated-{name}")
         self.create_role(f"recreated-{name}")
+
+    def changed_seed(self, name: str) -> None:
+        """Changes that a restart with the same seed file keeps."""
+        seeded = f"seeded-{name}"
+        key = self.kms("DescribeKey", KeyId=f"alias/{seeded}")["KeyMetadata"]["KeyId"]
+        self.kms("DeleteAlias", AliasName=f"alias/{seeded}")
+        self.kms("DisableKey", KeyId=key)
+        self.iam("DeleteAccessKey", UserName=seeded, AccessKeyId=f"AKIA{name.upper():A<16}")
+        request = {"Action": "ListAccessKeys", "UserName": seeded}
+        self.queries.append({"service": "iam", "request": request})
 
     def read_back(self, cluster: Cluster, regions: Sequence[str] = REGIONS) -> Json:
         """The noted reads and those of every key in `regions`, with the responses of `cluster`."""

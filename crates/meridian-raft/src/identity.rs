@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::num::NonZeroU64;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -18,15 +18,12 @@ use crate::runtime::watch;
 use crate::types::Data;
 use crate::wire::kind;
 use crate::writer::{Waiter, Writer};
-use crate::{GroupConfig, GroupId, NodeId, Status};
+use crate::{GroupConfig, GroupId, NodeId, Status, exclusion_file};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Keeps an exclusion across restarts. It is in the node's directory, and holds the peer's node ID.
-const CLAIM_FILE: &str = "other-group";
-
 pub(crate) struct Identity {
-    claim_file: Option<PathBuf>,
+    directory: Option<PathBuf>,
     node_id: NodeId,
     log: Log,
     writer: Writer,
@@ -52,14 +49,12 @@ impl Identity {
     pub(crate) fn new(
         config: &GroupConfig,
         stored: Option<GroupId>,
+        claimed_by: Option<NodeId>,
         log: Log,
         writer: Writer,
     ) -> Self {
-        let claim_file = config.directory.as_ref().map(|it| it.join(CLAIM_FILE));
-        let read = |path: &Path| std::fs::read_to_string(path).ok()?.trim().parse().ok();
-        let claimed_by = claim_file.as_deref().and_then(read);
         Identity {
-            claim_file,
+            directory: config.directory.clone(),
             node_id: config.node_id,
             log,
             writer,
@@ -133,10 +128,10 @@ impl Identity {
         }
         state.claimed_by = Some(message.sender);
         drop(state);
-        if let Some(path) = &self.claim_file
-            && let Err(error) = std::fs::write(path, format!("{}\n", message.sender))
+        if let Some(directory) = &self.directory
+            && let Err(error) = exclusion_file::write(directory, message.sender)
         {
-            tracing::warn!(%error, "cannot write {}", path.display());
+            tracing::warn!(%error, "cannot store the exclusion in {}", directory.display());
         }
     }
 

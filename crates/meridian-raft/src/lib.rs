@@ -10,6 +10,13 @@
 //! sync ([`Fsync`]) → meanwhile `AppendEntries` to the peers through the [`Transport`], answered
 //! by [`Node::handle`] over there after *their* sync → committed at a majority →
 //! [`Machine::apply`], many entries at a time → the outcome returns to the proposer.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | storage | `engine/disk/` has the log; [`StateStore`] saves the state in sled at snapshots and clean stops |
+//! | a change of members | `membership.rs`; group IDs: `identity.rs` |
+//! | a leader that has lost its majority | `check_quorum.rs` |
+//! | the timers of an idle group | `quiescence.rs` |
 
 mod catch_up;
 mod check_quorum;
@@ -20,6 +27,7 @@ mod disk_faults;
 mod engine;
 mod envelope;
 mod error;
+mod exclusion_file;
 mod failure;
 mod founding;
 mod group;

@@ -109,6 +109,10 @@ impl Node {
             writer,
             ended,
         } = opening.await?;
+        let claimed_by = match &config.directory {
+            Some(directory) => crate::exclusion_file::read(directory)?,
+            None => None,
+        };
         stored.forget_unsent_vote(config.node_id);
         let group = stored.group.take();
         let joins = config.joins && stored == Stored::default();
@@ -124,7 +128,7 @@ impl Node {
             snapshots.keep(Arc::clone(start));
         }
 
-        let identity = Identity::new(&config, group, log.clone(), writer.clone());
+        let identity = Identity::new(&config, group, claimed_by, log.clone(), writer.clone());
         let identity = Arc::new(identity);
         let (applied_sender, applied) = watch::channel(0);
         let (due_sender, due) = watch::channel(false);

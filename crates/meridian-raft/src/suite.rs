@@ -58,6 +58,7 @@ fn stores(
         Arc::new(Identity::new(
             &crate::GroupConfig::new(1, [1]),
             None,
+            None,
             log.clone(),
             writer.clone(),
         )),

@@ -4,7 +4,7 @@
 use crate::repository::{expect_none, read};
 
 /// The format, the file with its test, and the test.
-const PROOFS: [(&str, &str, &str); 21] = [
+const PROOFS: [(&str, &str, &str); 23] = [
     (
         "log entry",
         "crates/meridian-kms/tests/it/formats.rs",
@@ -104,6 +104,16 @@ const PROOFS: [(&str, &str, &str); 21] = [
         "members file",
         "crates/meridian-node/src/disk/members_file.rs",
         "the_members_file_is_read_and_written_as_ever",
+    ),
+    (
+        "`raft/other-group`",
+        "crates/meridian-raft/src/exclusion_file.rs",
+        "the_file_is_written_in_version_5_and_read_in_every_version",
+    ),
+    (
+        "`iam-region`",
+        "crates/meridian-node/src/process/iam_region.rs",
+        "the_file_is_read_and_written_in_version_1",
     ),
     (
         "cluster snapshot",

@@ -17,23 +17,40 @@ use crate::peers::directory::Directory;
 
 const FILE: &str = "iam-region";
 
-/// The name of the region follows.
-const FORMAT: &str = "meridian-iam-region-v1 ";
+/// The version, a space and the name of the region follow.
+const FORMAT: &str = "meridian-iam-region-v";
+const VERSION: &str = "1";
 
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// Before the node starts: takes the region from the data directory, or else from the running nodes.
-pub async fn load(directory: &Directory, data_dir: Option<&Path>) {
-    let text = data_dir.and_then(|it| read_text(&it.join(FILE), CONFIGURATION_FILE).ok());
-    let stored = text.as_ref().and_then(|it| it.strip_prefix(FORMAT));
-    if let Some(region) = stored.and_then(|it| configured(directory, it.trim())) {
-        return directory.keep_home(region);
+pub async fn load(directory: &Directory, data_dir: Option<&Path>) -> anyhow::Result<()> {
+    let stored = data_dir.map(read).transpose()?.flatten();
+    if let Some(region) = stored.and_then(|it| configured(directory, &it)) {
+        directory.keep_home(region);
+        return Ok(());
     }
     if directory.all().len() > 1 {
         ask_peers(directory).await;
     }
-    save(directory, data_dir);
+    save(directory.home(), data_dir);
+    Ok(())
+}
+
+/// `None` if the file is missing or damaged, since the other nodes know the region too.
+fn read(data_dir: &Path) -> anyhow::Result<Option<String>> {
+    let path = data_dir.join(FILE);
+    let text = read_text(&path, CONFIGURATION_FILE).unwrap_or_default();
+    let versioned = text.strip_prefix(FORMAT);
+    match versioned.and_then(|it| it.split_once(char::is_whitespace)) {
+        Some((VERSION, region)) => Ok(Some(region.trim().to_owned())),
+        Some(_) => anyhow::bail!(
+            "{} has an unknown format: use the later release that wrote it",
+            path.display()
+        ),
+        None => Ok(None),
+    }
 }
 
 /// Goes on asking until every region has responded, since the older ones may start later.
@@ -49,7 +66,7 @@ pub async fn confirm(directory: Arc<Directory>, own: RegionName, data_dir: Optio
                  that were made through this node before",
                 directory.home()
             );
-            return save(&directory, data_dir.as_deref());
+            return save(directory.home(), data_dir.as_deref());
         }
         waiting_for.retain(|it| !responded.contains(&it.to_string()));
         tokio::time::sleep(pause).await;
@@ -73,11 +90,35 @@ fn configured(directory: &Directory, name: &str) -> Option<RegionName> {
     directory.names().into_iter().find(|it| it.as_str() == name)
 }
 
-fn save(directory: &Directory, data_dir: Option<&Path>) {
-    let text = format!("{FORMAT}{}\n", directory.home());
+fn save(region: &RegionName, data_dir: Option<&Path>) {
+    let text = format!("{FORMAT}{VERSION} {region}\n");
     if let Some(path) = data_dir.map(|it| it.join(FILE))
         && let Err(error) = durable::replace_file(&path, text.as_bytes())
     {
         tracing::warn!(%error, "cannot write {}", path.display());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_is_read_and_written_in_version_1() {
+        let directory = tempfile::tempdir().unwrap();
+        let (data_dir, path) = (directory.path(), directory.path().join("iam-region"));
+        assert_eq!(read(data_dir).unwrap(), None);
+        save(&"eu-west-1".parse().unwrap(), Some(data_dir));
+        let golden = "meridian-iam-region-v1 eu-west-1\n";
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), golden);
+        assert_eq!(read(data_dir).unwrap().unwrap(), "eu-west-1");
+        std::fs::write(&path, &golden[..10]).unwrap();
+        assert_eq!(read(data_dir).unwrap(), None);
+        std::fs::write(&path, golden.replace("v1", "v99")).unwrap();
+        let error = read(data_dir).unwrap_err().to_string();
+        assert!(
+            error.contains("iam-region has an unknown format"),
+            "{error}"
+        );
     }
 }

@@ -146,7 +146,7 @@ impl RunningNodes {
             };
             let process = Process::new(std::slice::from_ref(&config), settings, parts)?;
             load_members(&process.directory, &config).await;
-            iam_region::load(&process.directory, config.data_dir.as_deref()).await;
+            iam_region::load(&process.directory, config.data_dir.as_deref()).await?;
             let listeners = Listeners::beside(Clients::Bound(clients), &process, &config).await?;
             let node = NewNode {
                 config,

@@ -3,6 +3,9 @@
 //! Three properties of a key count: its description, whether it was last enabled or disabled, and
 //! whether its deletion is scheduled. Other regions and time can hide these, but not change them. A
 //! read from an older view may take effect as early as that view was the newest.
+//!
+//! The requests that apply a seed file are not in the history. So the model takes a seeded key's
+//! properties from its region, until a client first writes to it there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +24,8 @@ pub struct Consistency {
     open: BTreeMap<u64, u64>,
     calls: BTreeMap<(usize, KeyRef), Vec<Interval<Action>>>,
     alive: BTreeSet<(usize, KeyRef)>,
+    /// The keys that were restored, or that a client has created or written to.
+    past_seeding: BTreeSet<(usize, KeyRef)>,
     moment: u64,
     now_ms: i64,
     /// For each time at which an interval ended, the first such moment.
@@ -46,6 +51,12 @@ impl Promise for Consistency {
     ) -> CheckResult {
         self.moment += 1;
         self.now_ms = context.now_ms;
+        if let HistoryEvent::Invoke(call) = seen
+            && let Some(key) = call.key.filter(|_| call.operation.is_write())
+        {
+            let regions = call.to.into_iter().chain([call.region]);
+            self.past_seeding.extend(regions.map(|it| (it, key)));
+        }
         match seen {
             HistoryEvent::Invoke(call) if matters(call.operation) => {
                 let begins = call.as_of_ms.map(|ms| self.moment_at(ms));
@@ -67,11 +78,11 @@ impl Promise for Consistency {
                 self.ended(*call, None, UNKNOWN, context);
             }
             HistoryEvent::Saw { region, key, .. } => {
-                self.saw((*region, key.key), &key.description);
+                self.saw(*region, key, context);
             }
             HistoryEvent::Gone { region, key, .. } => {
                 self.alive.remove(&(*region, *key));
-                self.begin((*region, *key), "");
+                self.begin((*region, *key), Action::begin_enabled(""));
             }
             HistoryEvent::Healed { .. } => return self.judge(context),
             HistoryEvent::Reset { .. } if self.has_unchecked => return self.judge(context),
@@ -86,21 +97,9 @@ impl Promise for Consistency {
         };
         let place = (*region, key.key);
         self.moment += 1;
-        self.saw(place, &key.description);
-        // The model starts with an enabled key.
-        let disable = (!key.enabled).then_some(Action::Disable);
-        let schedule = key.days_until_deletion.map(|_| Action::Schedule);
-        for action in disable.into_iter().chain(schedule) {
-            self.moment += 1;
-            self.record(
-                place,
-                Interval {
-                    action,
-                    begins: self.moment,
-                    ends: Ends::At(self.moment),
-                },
-            );
-        }
+        self.alive.insert(place);
+        self.past_seeding.insert(place);
+        self.begin(place, Action::begin_as(key));
     }
 }
 
@@ -120,18 +119,25 @@ impl Consistency {
             .map_or(self.moment, |(_, moment)| *moment)
     }
 
-    /// A new key has appeared.
-    fn saw(&mut self, place: (usize, KeyRef), description: &str) {
-        if self.alive.insert(place) {
-            self.begin(place, description);
+    fn saw(&mut self, region: usize, key: &KeySnapshot, context: &PromiseContext<'_>) {
+        let place = (region, key.key);
+        let is_new = self.alive.insert(place);
+        let mut open = context.open.values();
+        if is_new && open.any(|it| it.operation == Operation::CreateKey && it.region == region) {
+            self.past_seeding.insert(place);
+        }
+        if !self.past_seeding.contains(&place) {
+            self.begin(place, Action::begin_as(key));
+        } else if is_new {
+            self.begin(place, Action::begin_enabled(&key.description));
         }
     }
 
-    fn begin(&mut self, place: (usize, KeyRef), description: &str) {
+    fn begin(&mut self, place: (usize, KeyRef), action: Action) {
         self.record(
             place,
             Interval {
-                action: Action::Begin(description.to_owned()),
+                action,
                 begins: self.moment,
                 ends: Ends::At(self.moment),
             },

@@ -3,6 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use meridian_kms::KeyState;
+
+use crate::key_snapshot::KeySnapshot;
 use crate::linearizable::{Ends, Interval, Model};
 
 /// What a call did.
@@ -18,8 +21,31 @@ pub(crate) enum Action {
     Schedule,
     Cancel,
     Import,
-    /// The key was created with this description, or deleted.
-    Begin(String),
+    /// The key was created, seeded or restored with these properties, or deleted.
+    Begin {
+        description: String,
+        enabled: bool,
+        deletion: bool,
+    },
+}
+
+impl Action {
+    pub(crate) fn begin_enabled(description: &str) -> Action {
+        Action::Begin {
+            description: description.to_owned(),
+            enabled: true,
+            deletion: false,
+        }
+    }
+
+    pub(crate) fn begin_as(key: &KeySnapshot) -> Action {
+        Action::Begin {
+            description: key.description.clone(),
+            enabled: key.enabled,
+            deletion: key.days_until_deletion.is_some()
+                || key.state == KeyState::PendingReplicaDeletion,
+        }
+    }
 }
 
 /// Numbers for descriptions. All descriptions that no answer shows have the same number.
@@ -42,7 +68,7 @@ pub(crate) enum Step {
     Schedule,
     Cancel,
     Import,
-    Begin(Description),
+    Begin(Object),
 }
 
 /// What a key state shows of the model.
@@ -109,7 +135,15 @@ impl<'a> Descriptions<'a> {
             Action::Schedule => Step::Schedule,
             Action::Cancel => Step::Cancel,
             Action::Import => Step::Import,
-            Action::Begin(text) => Step::Begin(self.number(text)),
+            Action::Begin {
+                description,
+                enabled,
+                deletion,
+            } => Step::Begin(Object {
+                description: self.number(description),
+                enabled: *enabled,
+                deletion: *deletion,
+            }),
         };
         Some(Interval {
             action,
@@ -130,14 +164,7 @@ impl Model for KeyModel {
     fn step(&self, state: &Object, action: &Step) -> impl Iterator<Item = Object> {
         let same = *state;
         let (one, other) = match action {
-            Step::Begin(description) => {
-                let begun = Object {
-                    description: *description,
-                    enabled: true,
-                    deletion: false,
-                };
-                (Some(begun), None)
-            }
+            Step::Begin(first) => (Some(*first), None),
             Step::Describe(description, shown) => {
                 let right = *description == state.description && state.shows(*shown);
                 (right.then_some(same), None)

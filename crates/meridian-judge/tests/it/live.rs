@@ -255,6 +255,51 @@ fn a_restored_key_is_judged_from_the_state_that_it_has() {
 }
 
 #[test]
+fn a_seeded_key_is_judged_from_its_state_before_the_first_write() {
+    let HistoryEvent::Saw { key, .. } = saw(&[OLD]) else {
+        unreachable!()
+    };
+    for (state, description) in [
+        (KeyState::Disabled, "from the beginning"),
+        (KeyState::PendingDeletion, "from the beginning"),
+        (KeyState::Enabled, "seeded"),
+    ] {
+        let changed = HistoryEvent::Saw {
+            at_ms: 0,
+            region: 0,
+            key: Arc::new(KeySnapshot {
+                state,
+                enabled: state != KeyState::Disabled,
+                days_until_deletion: (state == KeyState::PendingDeletion).then_some(30),
+                description: description.into(),
+                ..KeySnapshot::clone(&key)
+            }),
+        };
+        let shows_change = HistoryEvent::Ok(Returned {
+            call: 2,
+            state: Some(format!("{state:?}")),
+            description: Some(description.into()),
+            ..Returned::default()
+        });
+        let check = |write: Option<Operation>, response: &HistoryEvent| {
+            let mut events = Vec::from_iter(write.map(|it| invoke(1, it)));
+            events.extend([
+                saw(&[OLD]),
+                changed.clone(),
+                invoke(2, Operation::DescribeKey),
+            ]);
+            events.extend([response.clone(), HistoryEvent::Reset { at_ms: 0 }]);
+            broken(events)
+        };
+        let violated = Some("linearizable per key");
+        assert_eq!(check(None, &shows_change), None, "{state:?}");
+        assert_eq!(check(None, &described(2, &key.description)), violated);
+        assert_eq!(check(Some(Operation::CreateKey), &shows_change), violated);
+        assert_eq!(check(Some(Operation::TagResource), &shows_change), violated);
+    }
+}
+
+#[test]
 fn version_3_is_read_and_written_as_ever() {
     let text = r#"{"format":"meridian history","version":3,"regions":["us-east-1"]}
 {"type":"region_added","at_ms":1,"name":"eu-west-1"}

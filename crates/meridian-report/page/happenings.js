@@ -52,8 +52,9 @@ export function sentence(cluster, it) {
     // Of many refusals, a running cluster tells only some.
     const some = cluster.beganMs === undefined ? "" : " at least";
     const times = it.times > 1 ? `${some} ${count(it.times, "time")}` : "";
+    const cause = shortenArns(cluster, it.cause, it.region);
     // AWS sends some errors, such as InvalidCiphertextException, without a message.
-    const error = [codeName(it.code), unarned(cluster, it.cause)].filter(Boolean).join(": ");
+    const error = [codeName(it.code), cause].filter(Boolean).join(": ");
     return `${it.operation} in ${it.region} failed${times}: ${error}`;
   }
   const life = cluster.keys.get(it.key);
@@ -93,21 +94,36 @@ export function faultTurns({ faults }) {
   return turns.filter(isFirst).sort((one, other) => one.at_ms - other.at_ms);
 }
 
-const ARN = /arn:[\w-]+:kms:[\w-]+:(\d{12}):(key|alias)\/([\w/-]+)/;
+const ARN = /arn:[\w-]+:kms:([\w-]+):(\d{12}):(key|alias)\/([\w/-]+)/;
 
 /** The key or the alias in an error message, for the command that repeats the request. */
 function named(message) {
-  const [, account, kind, id] = ARN.exec(message) ?? [];
+  const [, , account, kind, id] = ARN.exec(message) ?? [];
   if (!id) return {};
   return kind === "key" ? { key: `${account}/${id}` } : { id: `alias/${id}` };
 }
 
-/** A message with names in place of ARNs. */
-function unarned({ keys }, message) {
-  return message.replaceAll(new RegExp(ARN, "g"), (_, account, kind, id) => {
-    if (kind === "alias") return id;
+/**
+ * A message with names in place of ARNs. A name says its region if the message involves another
+ * region than the request's, and ARNs that would get the same name stay as they are.
+ * @param {{ keys: Map<string, object> }} cluster
+ * @param {string} message
+ * @param {string} requestRegion
+ * @returns {string}
+ */
+function shortenArns({ keys }, message, requestRegion) {
+  const pattern = new RegExp(ARN, "g");
+  const arns = [...message.matchAll(pattern)];
+  const isLocal = arns.every(([, region]) => region === requestRegion);
+  const names = new Map();
+  for (const [arn, region, account, kind, id] of arns) {
     const life = keys.get(`${account}/${id}`);
-    return (life && keyAlias(life)) || short(id);
+    const name = kind === "alias" ? id : (life && keyAlias(life)) || short(id);
+    names.set(arn, isLocal ? name : `${name} in ${region}`);
+  }
+  return message.replaceAll(pattern, (arn) => {
+    const same = [...names.values()].filter((it) => it === names.get(arn));
+    return same.length > 1 ? arn : names.get(arn);
   });
 }
 

@@ -233,3 +233,16 @@ test("an error without a message is explained by its reason, or ends with its co
   const reason = { kind: "encryption_context", text: "The context differs." };
   assert.deepEqual(told(cluster({ ...bare, reason })), [`${start}: The context differs.`]);
 });
+
+test("two ARNs in an error never get the same name", () => {
+  const shown = (other) => {
+    const [text] = told(cluster(refusal(10, "IncorrectKeyException", `${ARN}, not ${other}.`)));
+    return text.split("IncorrectKeyException: ")[1];
+  };
+  assert.equal(shown(ARN.replace(EU, US)), `orders in ${EU}, not orders in ${US}.`);
+  assert.equal(shown(ARN.replace("key/mrk-1", "alias/notes")), "orders, not notes.");
+  const alias = ARN.replace("key/mrk-1", "alias/orders");
+  for (const other of [alias, alias.replace("1111", "9999"), ARN.replace("aws", "aws-cn")]) {
+    assert.equal(shown(other), `${ARN}, not ${other}.`);
+  }
+});

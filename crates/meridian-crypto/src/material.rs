@@ -113,7 +113,7 @@ impl Material {
 
 /// The DER form of a private key whose outer SEQUENCE leaves its length open. AWS takes that for
 /// all keys in PKCS#8 form but Ed25519.
-fn closed(spec: KeySpec, bytes: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+pub(crate) fn closed(spec: KeySpec, bytes: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     match spec {
         KeySpec::Rsa2048
         | KeySpec::Rsa3072

@@ -8,8 +8,8 @@ use anyhow::{Context, anyhow, bail};
 use meridian_kms::{Key, KeyRef, KeyState, Operation, RegionName, Request, Response};
 use meridian_node::CallInterceptor;
 use meridian_proto::v1::ImportKeyMaterialRequest;
-use meridian_scenario::import::{import_request, parameters_request, wrap};
-use meridian_scenario::request::material;
+use meridian_scenario::import::{import_request, material_len, parameters_request, wrap};
+use meridian_scenario::request::material_of_len;
 use meridian_scenario::test_fault::OperatorAction;
 use serde_json::{Value, json};
 
@@ -169,7 +169,8 @@ impl Operator<'_> {
         number: u64,
         import_type: &str,
     ) -> anyhow::Result<()> {
-        let (id, bytes) = (self.key.id.to_string(), material(number));
+        let id = self.key.id.to_string();
+        let bytes = material_of_len(number, material_len(None, region.as_str()));
         let asked = Request::GetParametersForImport(parameters_request(&id, &bytes[..]));
         let Response::GetParametersForImport(parameters) = self.call(region, asked).await? else {
             bail!("GetParametersForImport got the response of another operation");

@@ -2,6 +2,7 @@
 // as a step of a scenario.
 
 import { shell, url } from "#page/escape.js";
+import { materialLength } from "#page/material.js";
 import { CALLS, daysOf, idOf, input, numberOf, step } from "#page/operations.js";
 import { profileAfter } from "#page/profiles.js";
 import { sample } from "#page/samples.js";
@@ -102,7 +103,7 @@ function awsImport(it, bytes, endpoint) {
     EncryptedKeyMaterial: "fileb://wrapped.bin",
   });
   return [
-    ...(isNew ? [`test -e ${bytes} || openssl rand -out ${bytes} 32`] : []),
+    ...(isNew ? [`test -e ${bytes} || openssl rand -out ${bytes} ${materialLength(it.region)}`] : []),
     `set -- $(${parameters})`,
     'echo "$1" | base64 -d > wrapping-key.der; echo "$2" | base64 -d > token.bin',
     `openssl pkeyutl -encrypt -pubin -keyform DER -inkey wrapping-key.der -in ${bytes} ` +

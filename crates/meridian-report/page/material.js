@@ -5,6 +5,15 @@ export function materialName(life, id) {
   return `M${life.materials.indexOf(id) + 1}`;
 }
 
+/**
+ * The length in bytes of new symmetric key material.
+ * @param {string} region
+ * @returns {number}
+ */
+export function materialLength(region) {
+  return region.startsWith("cn-") ? 16 : 32;
+}
+
 /** The class that gives a material its colour. */
 export function materialColour(life, id) {
   return id ? `m${life.materials.indexOf(id) % 6}` : "none";

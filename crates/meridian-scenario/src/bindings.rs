@@ -15,8 +15,9 @@ use zeroize::Zeroizing;
 
 use crate::answer::Answer;
 use crate::call::Call;
+use crate::import::{DEFAULT_MATERIAL_LEN, material_len};
 use crate::key_name::KeyName;
-use crate::request::material;
+use crate::request::material_of_len;
 use seeded::SeededKeys;
 
 /// See the module.
@@ -30,6 +31,7 @@ pub struct Bindings {
     ambiguous_aliases: BTreeSet<String>,
     material_numbers: BTreeMap<MaterialId, u64>,
     material_ids: BTreeMap<(KeyRef, u64), MaterialId>,
+    material_lens: BTreeMap<KeyRef, usize>,
     seeded: Option<Arc<SeededKeys>>,
     /// The accounts that files give as owners. Steps call as the owner of their key.
     owners: BTreeSet<AccountId>,
@@ -64,6 +66,10 @@ impl Bindings {
         match (call, response) {
             (_, Response::CreateKey(response)) => {
                 let created = response.key_metadata.as_deref().and_then(reference);
+                if let Some((key, metadata)) = created.zip(response.key_metadata.as_deref()) {
+                    let region = metadata.arn().split(':').nth(3).unwrap_or_default();
+                    self.set_spec(key, metadata.key_spec(), region);
+                }
                 if let Some((name, key)) = call.creates().zip(created) {
                     self.add_key(Some(name), key);
                 }
@@ -125,10 +131,18 @@ impl Bindings {
         }
     }
 
+    /// The spec and the region of a key decide how long its numbered materials are.
+    pub(crate) fn set_spec(&mut self, key: KeyRef, spec: &str, region: &str) {
+        self.material_lens
+            .insert(key, material_len(Some(spec), region));
+    }
+
     /// The bytes that a number stands for: those of the seed file, or else fixed ones.
     pub fn material(&self, key: &str, number: u64) -> Zeroizing<Vec<u8>> {
         let seeded = self.seeded_material(key, number);
-        seeded.unwrap_or_else(|| Zeroizing::new(material(number).to_vec()))
+        let len = self.key(key).and_then(|it| self.material_lens.get(&it));
+        let len = len.copied().unwrap_or(DEFAULT_MATERIAL_LEN);
+        seeded.unwrap_or_else(|| Zeroizing::new(material_of_len(number, len)))
     }
 
     /// The account that owns the key of a call, if a file gives it.

@@ -2,7 +2,8 @@
 //! second brings the material, wrapped.
 
 use bytes::Bytes;
-use meridian_crypto::{WrapError, WrappingAlgorithm, WrappingKeySpec};
+use meridian_crypto::{ImportRules, KeySpec, WrapError, WrappingAlgorithm, WrappingKeySpec};
+use meridian_kms::RegionName;
 use meridian_proto::v1::{
     GetParametersForImportRequest, GetParametersForImportResponse, ImportKeyMaterialRequest,
 };
@@ -13,6 +14,18 @@ pub fn takes_32_bytes(spec: Option<&str>) -> bool {
         spec,
         None | Some("SYMMETRIC_DEFAULT" | "HMAC_224" | "HMAC_256")
     )
+}
+
+/// The length of the key material that commands and scenarios import, outside China.
+pub const DEFAULT_MATERIAL_LEN: usize = 32;
+
+/// The length of the key material that commands and scenarios import into such a key.
+pub fn material_len(spec: Option<&str>, region: &str) -> usize {
+    let in_china = region.parse().is_ok_and(|it: RegionName| it.is_in_china());
+    match spec.map_or(Some(KeySpec::SymmetricDefault), KeySpec::from_name) {
+        Some(spec @ KeySpec::SymmetricDefault) => ImportRules { spec, in_china }.raw_len(),
+        _ => DEFAULT_MATERIAL_LEN,
+    }
 }
 
 /// The smallest wrapping key is enough on the way to a simulation.

@@ -20,6 +20,12 @@ pub fn material(number: u64) -> [u8; 32] {
     bytes
 }
 
+/// The last `len` bytes of [`material`], which include the number.
+pub fn material_of_len(number: u64, len: usize) -> Vec<u8> {
+    let bytes = material(number);
+    bytes[bytes.len() - len..].to_vec()
+}
+
 /// The request of any operation, from AWS's JSON.
 pub(crate) fn other_request(
     name: &str,

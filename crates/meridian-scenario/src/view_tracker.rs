@@ -151,6 +151,9 @@ impl ViewTracker {
                 seen.members.retain(|it| self.regions.contains_key(it));
                 by_region.insert(name.clone(), seen);
                 bindings.add_key(None, key);
+                if let Some(found) = region.state.key(&key) {
+                    bindings.set_spec(key, found.shared.spec.name(), name.as_str());
+                }
                 self.view.unknown.remove(text);
             }
         }

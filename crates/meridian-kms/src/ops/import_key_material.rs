@@ -6,7 +6,7 @@
 //! are the same is decided by the material ID, a digest: bytes never leave
 //! their region (R6).
 
-use meridian_crypto::{ImportToken, KeySpec, Material, MaterialId, Sealed, Vault};
+use meridian_crypto::{ImportRules, ImportToken, KeySpec, Material, MaterialId, Sealed, Vault};
 use meridian_iam::legacy_arn;
 use meridian_proto::v1::{ImportKeyMaterialRequest, ImportKeyMaterialResponse};
 use serde::{Deserialize, Serialize};
@@ -82,18 +82,24 @@ pub fn plan(
     let expected = expected.map_err(|_| KmsError::validation("KeyMaterialId is malformed."))?;
     let token = open_token(region, cx, key, required(&request.import_token)?)?;
     let bytes = (cx.wrapping.unwrap)(&token, required(&request.encrypted_key_material)?);
-    let material = bytes
-        .as_deref()
-        .and_then(|bytes| Material::read(key.shared.spec, bytes));
-    let material = material.ok_or_else(|| {
-        // Damaged, or not 32 bytes: recorded as one and the same answer.
-        // fidelity: assumed, a private key of another spec gets it too.
+    let rules = ImportRules {
+        spec: key.shared.spec,
+        in_china: region.name().is_in_china(),
+    };
+    let violation = bytes.as_deref().and_then(|bytes| rules.violation(bytes));
+    let invalid = || {
+        // Damaged, or of a wrong length: recorded as one and the same answer.
+        // fidelity: assumed, a private key of another spec or without a named curve gets it too.
         KmsError::bare(ErrorCode::InvalidCiphertextException).because(
             ReasonKind::KeyMaterial,
-            "EncryptedKeyMaterial does not unwrap to key material of this key spec. Wrap it with \
-             the public key and the algorithm that belong to this import token.",
+            violation.unwrap_or(
+                "EncryptedKeyMaterial does not unwrap to key material of this key spec. Wrap it \
+                 with the public key and the algorithm that belong to this import token.",
+            ),
         )
-    })?;
+    };
+    let material = bytes.as_deref().and_then(|bytes| rules.read(bytes));
+    let material = material.ok_or_else(invalid)?;
     let id = match key.shared.materials.last() {
         Some(newest)
             if import_type == Some(ImportType::Existing) && is_planted(Bug::BytesNotCompared) =>
@@ -102,6 +108,11 @@ pub fn plan(
         }
         Some(_) | None => material_id(cx, key, &material, expected),
     };
+    // Releases up to 0.3.0 accepted such material, so their keys and seed files may have it.
+    let is_exempt = key.shared.material(&id).is_some() || cx.chosen.is_some();
+    if violation.is_some() && !is_exempt {
+        return Err(invalid());
+    }
     let change = Change {
         key: key.key,
         material: id,

@@ -1,14 +1,11 @@
 // Key material that this page makes and imports into the regions of a key.
 
 import { subtle } from "#page/live/signing.js";
+import { materialLength } from "#page/material.js";
 
 const OAEP = { name: "RSA-OAEP", hash: "SHA-256" };
 /** The smallest wrapping key is the one that a region makes fastest. */
 const WRAPPING = { WrappingAlgorithm: "RSAES_OAEP_SHA_256", WrappingKeySpec: "RSA_2048" };
-
-export function freshMaterial() {
-  return crypto.getRandomValues(new Uint8Array(32));
-}
 
 /**
  * Imports bytes into a key of one region, and answers with the ID of the material. `expires` is in
@@ -40,7 +37,7 @@ export function materials(cluster) {
   return {
     /** Imports new material where the key is primary. */
     async create(to) {
-      const bytes = freshMaterial();
+      const bytes = crypto.getRandomValues(new Uint8Array(materialLength(to.region)));
       const into = { ...to, bytes };
       try {
         const id = await importMaterial(cluster, { ...into, isNew: true });

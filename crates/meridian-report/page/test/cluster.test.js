@@ -64,3 +64,11 @@ test("whether a call without an answer took effect is not known", async () => {
   const away = cluster({ endpoint: "http://127.0.0.1", fetch });
   await assert.rejects(away.kms(US, "CreateKey"), { status: undefined, isDefinite: false });
 });
+
+test("new material has the length that a China region takes", async () => {
+  const region = "cn-north-1";
+  const { KeyId } = (await page.kms(region, "CreateKey", { Origin: "EXTERNAL" })).KeyMetadata;
+  const id = await materials(withRetries(page, () => {})).create({ region, key: KeyId });
+  const { KeyMetadata } = await page.kms(region, "DescribeKey", { KeyId });
+  assert.equal(KeyMetadata.CurrentKeyMaterialId, id);
+});

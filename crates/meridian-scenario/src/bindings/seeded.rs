@@ -51,6 +51,7 @@ impl Bindings {
         for (index, key) in seed.keys.iter().enumerate() {
             let reference = key.reference();
             self.add_key(key.name.as_deref(), reference);
+            self.set_spec(reference, key.spec(), key.region.as_str());
             self.owners.insert(reference.account);
             by_reference.insert(reference, index);
             for alias in key.all_aliases() {

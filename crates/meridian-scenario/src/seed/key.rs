@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
-use meridian_crypto::{KeySpec, Material, MaterialId, Vault};
+use meridian_crypto::{ImportRules, KeySpec, Material, MaterialId, Vault};
 use meridian_kms::{KeyId, KeyRef, RegionName};
 use schemars::{JsonSchema, Schema};
 use serde::de::value::MapAccessDeserializer;
@@ -37,8 +37,9 @@ pub fn derived_key_id(name: &str, is_multi_region: bool) -> KeyId {
 #[serde(deny_unknown_fields, remote = "Self")]
 #[schemars(rename = "SeededMaterial", transform = allow_number)]
 pub struct SeededMaterial {
-    /// The key material in base64: 32 bytes for a symmetric key, the bytes of an HMAC key, a PKCS#8
-    /// private key for an RSA or elliptic curve key, or the seed of an ML-DSA or ML-KEM key.
+    /// The key material in base64: 32 bytes for a symmetric key (16 in China), the bytes of an HMAC
+    /// key, a PKCS#8 private key for an RSA or elliptic curve key, or the seed of an ML-DSA or
+    /// ML-KEM key.
     /// Default: required without `number`.
     #[serde(default)]
     pub bytes: SecretText,
@@ -142,7 +143,14 @@ impl SeededKey {
 
     /// Given material, as material of this key's spec; nothing if it is none.
     pub fn read(&self, given: &SeededMaterial) -> Option<Material> {
-        Material::read(KeySpec::from_name(self.spec())?, &given.decode()?)
+        self.import_rules()?.read(&given.decode()?)
+    }
+
+    pub(super) fn import_rules(&self) -> Option<ImportRules> {
+        Some(ImportRules {
+            spec: KeySpec::from_name(self.spec())?,
+            in_china: self.region.is_in_china(),
+        })
     }
 
     /// The ID that given material has in every cluster.

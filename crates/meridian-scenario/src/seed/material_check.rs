@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use meridian_kms::{ON_DEMAND_ROTATIONS_MAX, SYMMETRIC_DEFAULT};
 
+use crate::import::material_len;
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::seed::key::{SeededKey, SeededMaterial, SeededMaterialState};
 
@@ -26,7 +27,10 @@ pub(super) fn check_materials(key: &SeededKey, version: u32) -> Result<(), Strin
     let (mut ids, mut numbers) = (BTreeSet::new(), BTreeSet::new());
     for (number, material) in key.numbered_materials() {
         let id = key.material_id(material).ok_or_else(|| match key.spec() {
-            SYMMETRIC_DEFAULT => "the key material must be 32 bytes in base64".into(),
+            SYMMETRIC_DEFAULT => format!(
+                "the key material must be {} bytes in base64",
+                material_len(None, key.region.as_str())
+            ),
             spec => format!("the key material is not a valid {spec} key in base64"),
         })?;
         if !ids.insert(id) && !is_version_1 {

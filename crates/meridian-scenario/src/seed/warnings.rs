@@ -8,9 +8,26 @@ use crate::key_rules::{check_alias, key_variable, policy_text};
 use crate::seed::Seed;
 
 impl Seed {
-    /// One line for each policy or alias that AWS would reject, and for each ambiguous variable.
+    /// One line for each policy, alias or key material that AWS would reject, and for each
+    /// ambiguous variable.
     pub fn warnings(&self) -> Vec<String> {
-        [self.policy_warnings(), self.alias_warnings()].concat()
+        [
+            self.policy_warnings(),
+            self.alias_warnings(),
+            self.material_warnings(),
+        ]
+        .concat()
+    }
+
+    fn material_warnings(&self) -> Vec<String> {
+        let imported = self.keys.iter().filter(|key| key.is_external());
+        let warnings = imported.filter_map(|key| {
+            let (id, rules) = (key.id(), key.import_rules()?);
+            let mut given = key.materials.iter().filter(|it| it.number.is_none());
+            let why = given.find_map(|it| rules.violation(&it.decode()?))?;
+            Some(format!("AWS would reject key material of key {id}: {why}"))
+        });
+        warnings.collect()
     }
 
     fn alias_warnings(&self) -> Vec<String> {

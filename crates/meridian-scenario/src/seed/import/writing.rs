@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use meridian_crypto::{Entropy, KeySpec, Material};
+use meridian_crypto::{Entropy, ImportRules, KeySpec, Material};
 use meridian_escape::{terminal, yaml};
 use meridian_kms::{AccountId, KeyState, Timestamp};
 use zeroize::Zeroizing;
@@ -34,7 +34,7 @@ pub fn seed_file(
             parts.push("    materials:\n".into());
         }
         for material in &set.materials {
-            let bytes = STANDARD.encode(new_material(set.spec, entropy));
+            let bytes = STANDARD.encode(new_material(set, entropy));
             parts.extend([
                 "      - bytes: \"".into(),
                 bytes,
@@ -46,7 +46,8 @@ pub fn seed_file(
     Zeroizing::new(parts.concat())
 }
 
-fn new_material(spec: KeySpec, entropy: &mut dyn Entropy) -> Zeroizing<Vec<u8>> {
+fn new_material(set: &KeySet, entropy: &mut dyn Entropy) -> Zeroizing<Vec<u8>> {
+    let (spec, in_china) = (set.spec, set.regions[0].0.is_in_china());
     if spec.is_asymmetric() && !spec.is_post_quantum() {
         return Material::generate_for(spec, entropy)
             .to_pkcs8()
@@ -54,7 +55,7 @@ fn new_material(spec: KeySpec, entropy: &mut dyn Entropy) -> Zeroizing<Vec<u8>> 
     }
     let length = match spec {
         KeySpec::MlKem512 | KeySpec::MlKem768 | KeySpec::MlKem1024 => 64,
-        _ => spec.mac_len().unwrap_or(32),
+        _ => ImportRules { spec, in_china }.raw_len(),
     };
     let mut bytes = Zeroizing::new(vec![0; length]);
     entropy.fill(&mut bytes);

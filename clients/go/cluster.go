@@ -194,7 +194,7 @@ func (c *Cluster) AdvanceClock(t testing.TB, by time.Duration, regions ...string
 type ImportedKey struct {
 	Regions  []string // The first is the primary. Default: all regions.
 	Alias    string   // With or without "alias/".
-	Material []byte   // 32 bytes. Default: random.
+	Material []byte   // 32 bytes, or 16 in China. Default: random.
 }
 
 // Under aws-worst a replica takes 3 minutes, and each write can stay invisible for 5.

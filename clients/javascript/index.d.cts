@@ -58,9 +58,10 @@ export class Cluster implements AsyncDisposable {
   /** Advances the clock by whole seconds, in all regions or in one. */
   advanceClock(ms: number, region?: string): Promise<void>
   /**
-   * Creates a multi-Region key, imports 32 bytes in each region, and returns its ID once it is
+   * Creates a multi-Region key, imports material in each region, and returns its ID once it is
    * enabled in all. The first region is the primary. By default the key is in all regions, and its
-   * material is random. Rejects with the cause after `timeoutMs`, by default 20 minutes.
+   * material is 32 random bytes, or 16 in China.
+   * Rejects with the cause after `timeoutMs`, by default 20 minutes.
    */
   createImportedKey(key?: {
     regions?: readonly string[]

@@ -145,6 +145,8 @@ def test_a_lost_response_does_not_hide_a_real_conflict(keys):
     assert keys.kms(US).list_resource_tags(KeyId=key)["Tags"] == []
     with keys.cluster.fault(calls={"region": US, "operation": "CreateAlias"}, lose={}, first=1):
         assert keys.error(CREATE)["code"] == "AlreadyExistsException"
+        other = keys.run(f"create --region {US}")["key_id"]
+        assert keys.error(f"alias {other} pay --region {US}")["code"] == "AlreadyExistsException"
     assert keys.error(f"replicate pay --to {EU}")["code"] == "AlreadyExistsException"
 
 

@@ -179,6 +179,20 @@ impl Cluster {
         material: Option<&[u8; 32]>,
         timeout: Duration,
     ) -> Result<String, Error> {
+        self.create_imported_key_from_slice(regions, alias, material.map(|it| &it[..]), timeout)
+    }
+
+    /// As [`Cluster::create_imported_key_timeout`], also for the 16 bytes of a key in China.
+    ///
+    /// # Errors
+    /// As [`Cluster::create_imported_key_timeout`], or the material has the wrong length.
+    pub fn create_imported_key_from_slice(
+        &self,
+        regions: &[&str],
+        alias: Option<&str>,
+        material: Option<&[u8]>,
+        timeout: Duration,
+    ) -> Result<String, Error> {
         let Some((primary, replicas)) = regions.split_first() else {
             return Err(Error::Refused("a key needs at least one region".to_owned()));
         };

@@ -57,6 +57,19 @@ impl CallFailed {
         }
     }
 
+    /// The error that a request would get, found before it is sent.
+    pub(crate) fn predicted(
+        operation: &'static str,
+        region: &str,
+        code: &str,
+        message: String,
+    ) -> Self {
+        Self {
+            code: Some(code.to_owned()),
+            ..Self::new(operation, region, &Status::failed_precondition(message))
+        }
+    }
+
     /// Whether AWS's error code is this one.
     pub fn is(&self, code: &str) -> bool {
         self.code.as_deref() == Some(code)
@@ -100,6 +113,11 @@ impl CallFailed {
         if self.status == Code::Unimplemented {
             return Some("the endpoint is not a Meridian cluster of this version");
         }
+        if self.operation == "ImportKeyMaterial" && self.is("InvalidCiphertextException") {
+            return Some(
+                "the key material must suit the key spec; new symmetric key material is 32 bytes, or 16 in China",
+            );
+        }
         let rule = HINTS
             .iter()
             .find(|(code, part, _)| self.is(code) && self.message.contains(part));
@@ -137,6 +155,11 @@ const HINTS: &[(&str, &str, &str)] = &[
         "KMSInvalidStateException",
         "is pending deletion",
         "cancel the deletion with CancelKeyDeletion",
+    ),
+    (
+        "AlreadyExistsException",
+        "alias/",
+        "choose another alias, or free this one with `meridian key delete-alias ALIAS ALIAS --all-regions`",
     ),
     ("DisabledException", "", "enable the key with EnableKey"),
     (

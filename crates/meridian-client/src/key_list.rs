@@ -27,14 +27,17 @@ pub async fn key_ids(region: &Region) -> Result<Vec<String>, CallFailed> {
     }
 }
 
-/// Pairs of a key ID and an alias.
-pub async fn aliases(region: &Region) -> Result<Vec<(String, String)>, CallFailed> {
+/// Pairs of a key ID and an alias, for one key or for all.
+pub async fn aliases(
+    region: &Region,
+    key_id: Option<&str>,
+) -> Result<Vec<(String, String)>, CallFailed> {
     let (mut found, mut marker) = (Vec::new(), None);
     loop {
         let request = ListAliasesRequest {
             limit: Some(100),
             marker,
-            ..Default::default()
+            key_id: key_id.map(str::to_owned),
         };
         let ListAliasesResponse {
             aliases,

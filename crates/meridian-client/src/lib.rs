@@ -6,6 +6,8 @@
 //! Nothing here prints, parses arguments or depends on the node.
 
 pub mod import;
+pub mod key_aliases;
+pub mod key_inventory;
 pub mod key_list;
 pub mod key_set;
 pub mod key_state;

@@ -3,13 +3,14 @@
 use futures::future::join_all;
 use meridian_kms::KeyId;
 use meridian_proto::v1::KeySetState;
+use meridian_scenario::import::material_len;
 
 use crate::advice::advice;
 use crate::call_failed::CallFailed;
 use crate::cluster::Cluster;
-use crate::key_state;
 use crate::region::Region;
 use crate::retry::{Attempts, OPTIONAL_REGION_TIMEOUT};
+use crate::{key_list, key_state};
 
 /// A key and the regions that hold it.
 pub struct Located {
@@ -17,6 +18,8 @@ pub struct Located {
     pub key_id: String,
     /// `AWS_KMS` or `EXTERNAL`.
     pub origin: String,
+    /// The `KeySpec`; `None` for the default.
+    pub spec: Option<String>,
     pub multi_region: bool,
     /// The primary's region first, then those of the replicas in alphabetical order.
     pub regions: Vec<Region>,
@@ -26,6 +29,11 @@ impl Located {
     /// The region where new material and rotations begin.
     pub fn primary(&self) -> &Region {
         &self.regions[0]
+    }
+
+    /// The length in bytes of new key material for it.
+    pub fn material_len(&self) -> usize {
+        material_len(self.spec.as_deref(), self.primary().name())
     }
 
     /// The names of the regions, the primary first.
@@ -82,6 +90,7 @@ pub async fn locate(cluster: &Cluster, key: &str, from: Option<&str>) -> anyhow:
         regions: regions_of(cluster, &state)?,
         key_id: state.key_id,
         origin: metadata.origin.unwrap_or_default(),
+        spec: metadata.key_spec,
         multi_region: metadata.multi_region.unwrap_or_default(),
     })
 }
@@ -120,16 +129,26 @@ pub fn regions_of(cluster: &Cluster, state: &KeySetState) -> anyhow::Result<Vec<
     names.into_iter().map(|it| cluster.region(it)).collect()
 }
 
-/// The region with this name among those of the cluster.
-pub fn served_region(served: &[Region], name: &str) -> anyhow::Result<Region> {
-    let region = served.iter().find(|region| region.name() == name);
-    region.cloned().ok_or_else(|| {
-        let names: Vec<&str> = served.iter().map(Region::name).collect();
-        advice(
-            format!("the cluster has no region {name}"),
-            format!("its regions are {}", names.join(", ")),
-        )
-    })
+/// The region with this name. If it is not among the running ones, a lookup starts it.
+pub async fn served_region(
+    cluster: &Cluster,
+    running: &[Region],
+    name: &str,
+) -> anyhow::Result<Region> {
+    let names: Vec<&str> = running.iter().map(Region::name).collect();
+    let region = cluster.region(name)?;
+    if !names.contains(&name) {
+        cluster.report_progress(format!("starting {name}"));
+        // Any request starts a region, even one that the caller may not send.
+        let _ = key_list::key_ids(&region).await;
+        if cluster.regions().await?.iter().all(|it| it.name() != name) {
+            return Err(advice(
+                format!("the cluster has no region {name}"),
+                format!("its regions are {}", names.join(", ")),
+            ));
+        }
+    }
+    Ok(region)
 }
 
 /// What is neither an ARN nor a key ID is an alias, perhaps without `alias/` in front.

@@ -8,34 +8,41 @@ use anyhow::Context;
 use meridian_crypto::{Entropy, OsEntropy};
 use meridian_input::file::read_secret_bytes;
 use meridian_input::limits::KEY_FILE;
+use meridian_scenario::import::DEFAULT_MATERIAL_LEN;
 use zeroize::Zeroizing;
 
 use crate::advice::advice;
-
-/// What AWS asks of the material of a symmetric key.
-const MATERIAL_LEN: usize = 32;
 
 /// Where material comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MaterialSource {
     /// Drawn for this one import.
     Random,
-    /// 32 raw bytes in a file.
+    /// Raw bytes in a file.
     File(PathBuf),
 }
 
-/// 32 secret bytes, wiped on drop; in wrapped form only do they leave the process.
+/// Secret bytes, wiped on drop; in wrapped form only do they leave the process.
 pub struct MaterialBytes(Zeroizing<Vec<u8>>);
 
 impl MaterialSource {
-    /// Reads or draws the material.
+    /// Reads or draws `len` bytes.
     ///
     /// # Errors
-    /// If the file cannot be read or does not hold exactly 32 bytes.
-    pub fn take(&self) -> anyhow::Result<MaterialBytes> {
+    /// If the file cannot be read or does not hold exactly that many.
+    pub fn take(&self, len: usize) -> anyhow::Result<MaterialBytes> {
         match self {
-            Self::Random => Ok(MaterialBytes::random()),
-            Self::File(path) => MaterialBytes::read(path),
+            Self::Random => Ok(MaterialBytes::random(len)),
+            Self::File(path) => MaterialBytes::read(path, &[len]),
+        }
+    }
+
+    /// The same for a key that may have the material already. In China, that can be 32 bytes from a
+    /// seed file or an earlier release, which only the cluster can tell.
+    pub fn take_for_existing_key(&self, len: usize) -> anyhow::Result<MaterialBytes> {
+        match self {
+            Self::Random => self.take(len),
+            Self::File(path) => MaterialBytes::read(path, &[len, DEFAULT_MATERIAL_LEN]),
         }
     }
 }
@@ -54,24 +61,26 @@ impl std::str::FromStr for MaterialSource {
 
 impl MaterialBytes {
     /// Draws material.
-    pub fn random() -> Self {
-        let mut bytes = Zeroizing::new(vec![0; MATERIAL_LEN]);
+    pub fn random(len: usize) -> Self {
+        let mut bytes = Zeroizing::new(vec![0; len]);
         OsEntropy.fill(&mut bytes);
         Self(bytes)
     }
 
-    fn read(path: &Path) -> anyhow::Result<Self> {
+    /// An error names the first of the accepted lengths.
+    fn read(path: &Path, lengths: &[usize]) -> anyhow::Result<Self> {
         let bytes = read_secret_bytes(path, KEY_FILE).context("cannot read the key material")?;
-        if bytes.len() == MATERIAL_LEN {
+        if lengths.contains(&bytes.len()) {
             return Ok(Self(bytes));
         }
+        let len = lengths[0];
         Err(advice(
             format!(
-                "{} holds {} bytes, but symmetric key material must be exactly {MATERIAL_LEN} raw bytes",
+                "{} holds {} bytes, but symmetric key material must be exactly {len} raw bytes",
                 path.display(),
                 bytes.len()
             ),
-            looks_like(&bytes),
+            looks_like(&bytes, len),
         ))
     }
 
@@ -99,22 +108,22 @@ impl MaterialBytes {
 }
 
 /// What to do with a file of the wrong length.
-fn looks_like(bytes: &[u8]) -> &'static str {
+fn looks_like(bytes: &[u8], len: usize) -> String {
     let text = || bytes.iter().filter(|it| !it.is_ascii_whitespace());
     let is_base64 = |it: &u8| it.is_ascii_alphanumeric() || b"+/=".contains(it);
-    let after_material = bytes.get(MATERIAL_LEN..).unwrap_or_default();
-    if text().count() == 2 * MATERIAL_LEN && text().all(u8::is_ascii_hexdigit) {
-        "this looks like hex text: decode it with `xxd -r -p FILE > RAW`"
+    let after_material = bytes.get(len..).unwrap_or_default();
+    if text().count() == 2 * len && text().all(u8::is_ascii_hexdigit) {
+        "this looks like hex text: decode it with `xxd -r -p FILE > RAW`".into()
     } else if bytes.starts_with(b"00000000: ") {
-        "this looks like a hex dump: decode it with `xxd -r FILE > RAW`"
-    } else if text().count() == 44 && text().all(is_base64) {
-        "this looks like base64 text: decode it with `base64 -d FILE > RAW`"
+        "this looks like a hex dump: decode it with `xxd -r FILE > RAW`".into()
+    } else if text().count() == len.div_ceil(3) * 4 && text().all(is_base64) {
+        "this looks like base64 text: decode it with `base64 -d FILE > RAW`".into()
     } else if matches!(after_material, b"\n" | b"\r\n") {
-        "a line break follows the 32 bytes: remove it with `head -c 32 FILE > RAW`"
+        format!("a line break follows the {len} bytes: remove it with `head -c {len} FILE > RAW`")
     } else if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xef\xbb\xbf") {
-        "this was saved as text, as PowerShell's `>` does: write the raw bytes to the file"
+        "this was saved as text, as PowerShell's `>` does: write the raw bytes to the file".into()
     } else {
-        "generate key material with `openssl rand -out FILE 32`"
+        format!("generate key material with `openssl rand -out FILE {len}`")
     }
 }
 
@@ -126,7 +135,7 @@ mod tests {
     fn refusal(content: &[u8]) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), content).unwrap();
-        let Err(error) = MaterialBytes::read(file.path()) else {
+        let Err(error) = MaterialBytes::read(file.path(), &[32]) else {
             panic!("{} bytes were accepted", content.len())
         };
         let hint = &error.downcast_ref::<Advice>().unwrap().hint;
@@ -138,7 +147,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), [7; 32]).unwrap();
         assert_eq!(
-            MaterialBytes::read(file.path()).unwrap().as_bytes(),
+            MaterialBytes::read(file.path(), &[32]).unwrap().as_bytes(),
             [7; 32]
         );
         assert!(refusal(&[]).contains("holds 0 bytes"));
@@ -164,13 +173,13 @@ mod tests {
     fn saved_material_reads_back_and_is_never_overwritten() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("material");
-        let drawn = MaterialBytes::random();
+        let drawn = MaterialBytes::random(32);
         drawn.save(&path).unwrap();
         assert_eq!(
-            MaterialBytes::read(&path).unwrap().as_bytes(),
+            MaterialBytes::read(&path, &[32]).unwrap().as_bytes(),
             drawn.as_bytes()
         );
-        assert!(MaterialBytes::random().save(&path).is_err());
+        assert!(MaterialBytes::random(32).save(&path).is_err());
         #[cfg(unix)]
         {
             use std::os::unix::fs::PermissionsExt;

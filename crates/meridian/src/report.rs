@@ -15,11 +15,21 @@ use crate::table::Table;
 
 /// Prints what the regions of the key told.
 pub fn print(console: Console, key: &Located, set: &KeySet) {
+    print_text(console, key, set, None);
+    console.document(&document(key, set));
+}
+
+/// The same without the JSON document, and with a table of aliases.
+pub fn print_text(console: Console, key: &Located, set: &KeySet, aliases: Option<Table>) {
     let names = key.region_names();
     console.say(headline(key));
     console.say("");
     console.table(&regions(&names, set));
     console.say("");
+    if let Some(aliases) = aliases {
+        console.table(&aliases);
+        console.say("");
+    }
     if set.material_ids(&names).is_empty() {
         console.say("the key has no key material yet");
     } else {
@@ -29,7 +39,6 @@ pub fn print(console: Console, key: &Located, set: &KeySet) {
     waits_for(key, set)
         .iter()
         .for_each(|line| console.say(line));
-    console.document(&document(key, set));
 }
 
 /// The same for programs: every region's whole state.

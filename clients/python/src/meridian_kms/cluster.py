@@ -196,9 +196,10 @@ class Cluster:
         material: bytes | None = None,
         timeout: float = KEY_TIMEOUT_S,
     ) -> str:
-        """Creates a multi-Region key, imports 32 bytes in each of these regions, and returns its ID
+        """Creates a multi-Region key, imports material in each of these regions, and returns its ID
         once it is enabled in all. The first region is the primary. By default the key is in all
-        regions, and its material is random. Raises `MeridianError` after `timeout` seconds."""
+        regions, and its material is 32 random bytes, or 16 in China. Raises `MeridianError` after
+        `timeout` seconds."""
         _check_regions(regions)
         primary, *replicas = regions or self.regions
         flags = [f"--endpoint={self.endpoint}", "--output=json", f"--region={primary}"]

@@ -11,8 +11,8 @@ use meridian_client::key_writes::{create, create_alias, new_key_id};
 use meridian_client::locate::{Located, alias_name, served_region};
 use meridian_client::material::MaterialSource;
 use meridian_client::watch::Watch;
-use meridian_client::{Cluster, Region, key_state};
-use meridian_kms::KeyId;
+use meridian_client::{Cluster, Region, key_aliases, key_state};
+use meridian_kms::{KeyId, RegionName};
 use meridian_proto::v1::{CreateKeyRequest, KeySetState};
 use meridian_scenario::import::takes_32_bytes;
 
@@ -47,7 +47,7 @@ pub struct CreateArgs {
     /// Origin of the key material
     #[arg(long, value_enum, ignore_case = true, default_value_t = Origin::AwsKms)]
     origin: Origin,
-    /// Key material for --origin external: `random`, or a file of 32 bytes
+    /// Key material for --origin external: `random`, or a file of 32 bytes (China: 16)
     #[arg(long, value_name = "random|FILE")]
     material: Option<MaterialSource>,
     /// Save the random key material to a new file, for `key import --again`
@@ -94,8 +94,6 @@ pub async fn run(
     resume: &Resume,
 ) -> anyhow::Result<()> {
     check(&args)?;
-    let material = args.material.as_ref().map(MaterialSource::take);
-    let material = material.transpose()?;
     let multi_region = args.multi_region || !args.replicate_to.is_empty();
     let mut key = Located {
         key_id: args
@@ -104,12 +102,22 @@ pub async fn run(
             .unwrap_or_else(|| new_key_id(multi_region)),
         origin: args.origin.as_str().to_owned(),
         multi_region,
-        regions: choose(cluster.regions().await?, &args)?,
+        spec: args.spec.clone(),
+        regions: choose(cluster, &args).await?,
     };
     let mut existing = match &args.resume {
         Some(id) => key_state::find(key.primary(), id).await?,
         None => None,
     };
+    let material = args.material.as_ref().map(|it| match existing {
+        Some(_) => it.take_for_existing_key(key.material_len()),
+        None => it.take(key.material_len()),
+    });
+    let material = material.transpose()?;
+    let alias = args.alias.as_deref().map(alias_name);
+    if let Some(alias) = &alias {
+        key_aliases::check_available(&key, alias).await?;
+    }
     let is_random = args.material == Some(MaterialSource::Random);
     let mut abandoned = None;
     if let Some(id) = current_material(&existing).filter(|_| is_random)
@@ -176,7 +184,6 @@ pub async fn run(
             &mut watch,
         )
         .await?;
-    let alias = args.alias.as_deref().map(alias_name);
     if let Some(alias) = &alias {
         create_alias(&key, alias, existing.is_some()).await?;
     }
@@ -234,7 +241,7 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
     if external && !args.replicate_to.is_empty() && args.material.is_none() {
         return Err(advice(
             "a key with --origin external needs key material before it can be replicated",
-            "add --material random, or --material FILE with 32 bytes",
+            "add --material random, or --material FILE",
         ));
     }
     if args.material.is_some() && !takes_32_bytes(args.spec.as_deref()) {
@@ -253,10 +260,12 @@ fn check(args: &CreateArgs) -> anyhow::Result<()> {
 }
 
 /// The region of the key, then those of its replicas, in the order of `key show`.
-fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>> {
-    let find = |name: &String| served_region(&served, name);
+async fn choose(cluster: &Cluster, args: &CreateArgs) -> anyhow::Result<Vec<Region>> {
+    let served = cluster.regions().await?;
+    let find = async |name: &str| served_region(cluster, &served, name).await;
+    let partition = |it: &Region| it.name().parse().ok().map(|it: RegionName| it.partition());
     let mut chosen = match &args.region {
-        Some(name) => vec![find(name)?],
+        Some(name) => vec![find(name).await?],
         None => served.iter().take(1).cloned().collect(),
     };
     anyhow::ensure!(!chosen.is_empty(), "the cluster has no regions");
@@ -265,7 +274,13 @@ fn choose(served: Vec<Region>, args: &CreateArgs) -> anyhow::Result<Vec<Region>>
             chosen.iter().all(|region| region.name() != name),
             "{name} is listed twice: a key has one copy per region"
         );
-        chosen.push(find(name)?);
+        let replica = find(name).await?;
+        anyhow::ensure!(
+            partition(&replica) == partition(&chosen[0]),
+            "cannot replicate from {} to {name}: they are in different partitions",
+            chosen[0].name()
+        );
+        chosen.push(replica);
     }
     chosen[1..].sort_by(|a, b| a.name().cmp(b.name()));
     Ok(chosen)

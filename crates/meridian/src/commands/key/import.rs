@@ -33,7 +33,7 @@ use crate::report;
 pub struct ImportArgs {
     #[command(flatten)]
     key: KeyRef,
-    /// Key material: `random`, or a file of 32 bytes; repeatable with --again
+    /// Key material: `random`, or a file of 32 bytes (China: 16); repeatable with --again
     #[arg(long, value_name = "random|FILE", required_unless_present_any = ["random", "again"])]
     material: Vec<PathBuf>,
     /// Same as --material random; add --save to be able to reimport it
@@ -109,9 +109,11 @@ pub async fn run(
     resume: &Resume,
 ) -> anyhow::Result<()> {
     let sources = args.sources()?;
-    let materials: anyhow::Result<Vec<_>> = sources.iter().map(MaterialSource::take).collect();
-    let materials = materials?;
     let mut key = args.key.locate(cluster).await?;
+    let materials = sources
+        .iter()
+        .map(|it| it.take_for_existing_key(key.material_len()));
+    let materials = materials.collect::<anyhow::Result<Vec<_>>>()?;
     let valid_to = args.expiry.moment(cluster).await?;
     if args.again {
         return again::run(cluster, console, &key, &materials, valid_to).await;

@@ -2,20 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::join_all;
-use futures::{StreamExt, TryStreamExt, stream};
-use meridian_client::key_list::{aliases, key_ids};
+use meridian_client::Cluster;
+use meridian_client::key_inventory::{self, RegionKeys, Unread};
 use meridian_client::key_set::{PENDING_IMPORT_AND_ROTATION, pending};
-use meridian_client::{CallFailed, Cluster, Region, key_state, retry};
-use meridian_proto::v1::{KeyMetadata, KeySetState};
+use meridian_proto::v1::KeySetState;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::console::Console;
 use crate::table::Table;
-
-/// How many keys of a region are asked for at a time.
-const CALLS_AT_ONCE: usize = 32;
 
 /// A key, and each region that holds it.
 #[derive(Default)]
@@ -24,6 +19,8 @@ struct ListedKey {
     origin: String,
     multi_region: bool,
     aliases: BTreeSet<String>,
+    /// The newest epoch of a multi-Region key, and its primary region.
+    primary: Option<(u64, String)>,
     /// The primary first.
     regions: Vec<KeyInRegion>,
     blocked_rotation: Option<BlockedRotation>,
@@ -61,111 +58,105 @@ impl BlockedRotation {
 
 struct KeyInRegion {
     region: String,
-    is_primary: bool,
-    key_state: String,
+    key_state: Result<String, Unread>,
 }
 
-/// What a region tells of its keys.
-struct Told {
-    keys: Vec<(KeyMetadata, Option<BlockedRotation>)>,
-    /// By key ID.
-    aliases: Vec<(String, String)>,
+impl KeyInRegion {
+    /// The key state, or why it is unknown.
+    fn state(&self) -> &str {
+        match &self.key_state {
+            Ok(state) => state,
+            Err(Unread::Denied) => "access denied",
+            Err(Unread::NotFound) => "not found",
+            Err(Unread::Unreachable) => "unreachable",
+        }
+    }
 }
 
 pub async fn run(cluster: &Cluster, console: Console) -> anyhow::Result<()> {
-    let regions = cluster.regions().await?;
-    let answers = join_all(regions.iter().map(ask)).await;
-    let (mut told, mut silent) = (Vec::new(), Vec::new());
-    for (region, answer) in regions.iter().zip(answers) {
-        match answer {
-            Ok(answer) => told.push((region.name(), answer)),
-            Err(failed) if failed.is_unanswered() => silent.push(region.name()),
-            Err(failed) => return Err(failed.into()),
-        }
-    }
-    let keys = merge(told);
+    let regions = key_inventory::read(&cluster.regions().await?).await?;
+    let keys = merge(&regions);
     match keys.is_empty() {
         true => console.say("no keys yet; create one with `meridian key create`"),
         false => console.table(&table(&keys)),
     }
-    for region in &silent {
-        console.say(format!(
-            "{region} is unreachable, so this list may lack its keys"
-        ));
+    let (mut silent, mut denied) = (Vec::new(), Vec::new());
+    for it in &regions {
+        let region = &it.region;
+        if it.is_unreachable {
+            console.say(format!(
+                "{region} is unreachable, so this list may lack its keys"
+            ));
+            silent.push(region);
+        }
+        if let Some(failed) = &it.denied {
+            console.say(format!(
+                "{region} denies {}, so this list may be incomplete",
+                failed.operation
+            ));
+            denied.push(region);
+        }
     }
     let keys: Vec<Value> = keys.iter().map(document).collect();
-    console.document(&json!({"keys": keys, "silent_regions": silent}));
+    let mut document = json!({"keys": keys, "silent_regions": silent});
+    if !denied.is_empty() {
+        document["denied_regions"] = json!(denied);
+    }
+    console.document(&document);
     Ok(())
 }
 
-async fn ask(region: &Region) -> Result<Told, CallFailed> {
-    // A region that is down is left out soon, but one that throttles is waited for.
-    let ids = match key_ids(&region.with_retry_timeout(retry::OPTIONAL_REGION_TIMEOUT)).await {
-        Err(failed) if failed.is_retryable() && !failed.is_unanswered() => key_ids(region).await?,
-        ids => ids?,
-    };
-    let described = stream::iter(ids).map(|id| describe(region, id));
-    let described = described.buffered(CALLS_AT_ONCE);
-    let keys: Vec<Option<_>> = described.try_collect().await?;
-    Ok(Told {
-        keys: keys.into_iter().flatten().collect(),
-        aliases: aliases(region).await?,
-    })
-}
-
-/// Nothing if the key was deleted after the region had listed it.
-async fn describe(
-    region: &Region,
-    key_id: String,
-) -> Result<Option<(KeyMetadata, Option<BlockedRotation>)>, CallFailed> {
-    let mut key = match key_state::describe(region, &key_id).await {
-        Err(failed) if failed.is("NotFoundException") => return Ok(None),
-        key => key?,
-    };
-    if key.multi_region != Some(true) {
-        return Ok(Some((key, None)));
-    }
-    Ok(key_state::find(region, &key_id).await?.map(|state| {
-        let blocked = BlockedRotation::of(&state);
-        key.key_state = Some(state.key_state);
-        (key, blocked)
-    }))
-}
-
 /// One entry for all keys with the same ID; those with an alias come first.
-fn merge(told: Vec<(&str, Told)>) -> Vec<ListedKey> {
-    let mut keys: BTreeMap<String, ListedKey> = BTreeMap::new();
-    for (region, told) in told {
-        for (key, blocked) in told.keys {
-            let key_id = key.key_id.unwrap_or_default();
-            let listed = keys.entry(key_id.clone()).or_default();
-            listed.key_id = key_id;
-            listed.blocked_rotation = listed.blocked_rotation.take().or(blocked);
-            listed.origin = key.origin.unwrap_or_default();
-            listed.multi_region = key.multi_region.unwrap_or_default();
-            let role = key.multi_region_configuration;
-            let role = role.and_then(|it| it.multi_region_key_type);
+fn merge(regions: &[RegionKeys]) -> Vec<ListedKey> {
+    let mut keys: BTreeMap<&String, ListedKey> = BTreeMap::new();
+    for here in regions {
+        for (key_id, state) in &here.states {
+            let listed = keys.entry(key_id).or_default();
+            listed.key_id.clone_from(key_id);
+            listed.multi_region |= key_id.starts_with("mrk-");
+            if let Some(origin) = here.origins.get(key_id) {
+                listed.origin.clone_from(origin);
+            }
+            if let Ok(state) = state
+                && state.role != "SINGLE"
+            {
+                listed.multi_region = true;
+                listed.blocked_rotation = listed
+                    .blocked_rotation
+                    .take()
+                    .or(BlockedRotation::of(state));
+                let primary = Some((state.epoch, state.primary_region.clone()));
+                listed.primary = listed.primary.take().max(primary);
+            }
             listed.regions.push(KeyInRegion {
-                region: region.to_owned(),
-                is_primary: role.as_deref() == Some("PRIMARY"),
-                key_state: key.key_state.unwrap_or_default(),
+                region: here.region.clone(),
+                key_state: state
+                    .as_ref()
+                    .map(|it| it.key_state.clone())
+                    .map_err(|it| *it),
             });
         }
-        for (key_id, alias) in told.aliases {
-            if let Some(listed) = keys.get_mut(&key_id) {
-                listed.aliases.insert(alias);
+        for (key_id, alias) in &here.aliases {
+            if let Some(listed) = keys.get_mut(key_id) {
+                listed.aliases.insert(alias.clone());
             }
         }
     }
     let mut keys: Vec<ListedKey> = keys.into_values().collect();
     for key in &mut keys {
-        key.regions.sort_by_key(|it| !it.is_primary);
+        let primary = key.primary_region().cloned();
+        key.regions
+            .sort_by_key(|it| Some(&it.region) != primary.as_ref());
     }
     keys.sort_by_cached_key(|key| (key.aliases.is_empty(), key.name()));
     keys
 }
 
 impl ListedKey {
+    fn primary_region(&self) -> Option<&String> {
+        self.primary.as_ref().map(|(_, region)| region)
+    }
+
     /// Its aliases, or its ID if it has none.
     fn name(&self) -> String {
         match self.aliases.is_empty() {
@@ -176,9 +167,9 @@ impl ListedKey {
 
     /// Its state, and the regions where it has another one.
     fn state(&self) -> String {
-        let first = self.regions.first().map_or("", |it| &it.key_state);
-        let others = self.regions.iter().filter(|it| it.key_state != first);
-        let others = others.map(|it| format!(", {} in {}", it.key_state, it.region));
+        let first = self.regions.first().map_or("", KeyInRegion::state);
+        let others = self.regions.iter().filter(|it| it.state() != first);
+        let others = others.map(|it| format!(", {} in {}", it.state(), it.region));
         let blocked = self.blocked_rotation.iter();
         let blocked =
             blocked.map(|it| format!("; rotation waits for {}", it.waits_for_regions.join(", ")));
@@ -189,10 +180,13 @@ impl ListedKey {
 fn table(keys: &[ListedKey]) -> Table {
     let mut table = Table::new(["KEY", "REGIONS", "ORIGIN", "STATE"]);
     for key in keys {
-        let regions = key.regions.iter().map(|it| match it.is_primary {
-            true => format!("{} (primary)", it.region),
-            false => it.region.clone(),
-        });
+        let regions = key
+            .regions
+            .iter()
+            .map(|it| match key.primary_region() == Some(&it.region) {
+                true => format!("{} (primary)", it.region),
+                false => it.region.clone(),
+            });
         let regions = Vec::from_iter(regions).join(", ");
         table.row([key.name(), regions, key.origin.clone(), key.state()]);
     }
@@ -200,17 +194,24 @@ fn table(keys: &[ListedKey]) -> Table {
 }
 
 fn document(key: &ListedKey) -> Value {
-    let regions = key.regions.iter();
-    let primary = regions.clone().find(|it| it.is_primary);
-    let regions = regions.map(|it| json!({"region": it.region, "key_state": it.key_state}));
+    let (mut regions, mut unread) = (Vec::new(), Vec::new());
+    for it in &key.regions {
+        match &it.key_state {
+            Ok(state) => regions.push(json!({"region": it.region, "key_state": state})),
+            Err(_) => unread.push(json!({"region": it.region, "reason": it.state()})),
+        }
+    }
     let mut document = json!({
         "key_id": key.key_id,
         "aliases": key.aliases,
         "origin": key.origin,
         "multi_region": key.multi_region,
-        "primary_region": primary.map(|it| &it.region),
-        "regions": regions.collect::<Vec<_>>(),
+        "primary_region": key.primary_region(),
+        "regions": regions,
     });
+    if !unread.is_empty() {
+        document["unread_regions"] = json!(unread);
+    }
     if let Some(blocked) = &key.blocked_rotation {
         document["blocked_rotation"] = json!(blocked);
     }
@@ -220,26 +221,31 @@ fn document(key: &ListedKey) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use meridian_proto::v1::MultiRegionConfiguration;
 
-    fn key(id: &str, role: Option<&str>, state: &str) -> KeyMetadata {
-        KeyMetadata {
-            key_id: Some(id.into()),
-            origin: Some("AWS_KMS".into()),
-            key_state: Some(state.into()),
-            multi_region_configuration: role.map(|role| MultiRegionConfiguration {
-                multi_region_key_type: Some(role.into()),
-                ..Default::default()
-            }),
+    fn key(id: &str, role: Option<&str>, state: &str) -> KeySetState {
+        KeySetState {
+            key_id: id.into(),
+            key_state: state.into(),
+            role: role.unwrap_or("SINGLE").into(),
+            primary_region: "us".into(),
             ..Default::default()
         }
     }
 
-    fn told(keys: Vec<KeyMetadata>, aliases: &[(&str, &str)]) -> Told {
+    fn region(name: &str, keys: Vec<KeySetState>, aliases: &[(&str, &str)]) -> RegionKeys {
         let owned = |(id, alias): &(&str, &str)| ((*id).to_owned(), (*alias).to_owned());
-        Told {
-            keys: keys.into_iter().map(|it| (it, None)).collect(),
+        RegionKeys {
+            region: name.into(),
+            origins: keys
+                .iter()
+                .map(|it| (it.key_id.clone(), "AWS_KMS".into()))
+                .collect(),
+            states: keys
+                .into_iter()
+                .map(|it| (it.key_id.clone(), Ok(it)))
+                .collect(),
             aliases: aliases.iter().map(owned).collect(),
+            ..Default::default()
         }
     }
 
@@ -250,12 +256,9 @@ mod tests {
             key("mrk-1", Some("PRIMARY"), "Enabled"),
             key("2", None, "Disabled"),
         ];
-        let keys = merge(vec![
-            ("eu", told(eu, &[("mrk-1", "alias/a")])),
-            (
-                "us",
-                told(us, &[("mrk-1", "alias/b"), ("mrk-1", "alias/a")]),
-            ),
+        let keys = merge(&[
+            region("eu", eu, &[("mrk-1", "alias/a")]),
+            region("us", us, &[("mrk-1", "alias/b"), ("mrk-1", "alias/a")]),
         ]);
         assert_eq!(
             table(&keys).lines(),

@@ -11,10 +11,10 @@ use meridian_proto::v1::KeySetState;
 use super::conditions::ready_primary;
 use super::key_ref::KeyRef;
 use super::resume::Resume;
+use super::show::print_with_aliases;
 use super::spread::Spread;
 use super::timeout::TimeoutArgs;
 use crate::console::Console;
-use crate::report;
 
 #[derive(Args)]
 pub struct ReplicateArgs {
@@ -103,6 +103,6 @@ async fn show_once(
         .wait_in(&key.region_names(), "the key is ready", is_done, &mut watch)
         .await?;
     console.say("");
-    report::print(console, key, watch.with_faults().await);
+    console.document(&print_with_aliases(console, key, watch.with_faults().await).await);
     Ok(())
 }

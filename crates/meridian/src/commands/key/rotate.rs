@@ -29,7 +29,7 @@ use crate::report;
 pub struct RotateArgs {
     #[command(flatten)]
     key: KeyRef,
-    /// First import this into every region: `random`, or a file of 32 bytes
+    /// First import this into every region: `random`, or a file of 32 bytes (China: 16)
     ///
     /// Only for keys with imported key material. Without this option, such a key rotates to its
     /// pending key material.
@@ -178,7 +178,7 @@ async fn import(
     watch: &mut Watch,
     resume: &Resume,
 ) -> anyhow::Result<String> {
-    let material = source.take()?;
+    let material = source.take_for_existing_key(spread.key.material_len())?;
     let import = Import {
         key_id: &spread.key.key_id,
         material: &material,

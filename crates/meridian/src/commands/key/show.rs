@@ -1,15 +1,20 @@
 //! `meridian key show`: who holds what, and what the next rotation waits for.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
 use meridian_client::Cluster;
+use meridian_client::key_aliases::{self, AliasesByRegion};
+use meridian_client::key_set::KeySet;
 use meridian_client::locate::Located;
 use meridian_client::watch::Watch;
+use serde_json::{Value, json};
 
 use super::key_ref::KeyRef;
 use super::spread::Spread;
 use crate::console::Console;
+use crate::table::Table;
 use crate::{activity, report};
 
 /// How long a region may take to tell its state before it counts as silent.
@@ -27,10 +32,10 @@ pub struct ShowArgs {
 pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow::Result<()> {
     let key = args.key.locate(cluster).await?;
     let mut watch = first_look(cluster, &key).await?;
-    let set = watch.with_faults().await;
-    match args.watch && console.is_json() {
-        true => console.event(&report::document(&key, set)),
-        false => report::print(console, &key, set),
+    let document = print_with_aliases(console, &key, watch.with_faults().await).await;
+    match args.watch {
+        true => console.event(&document),
+        false => console.document(&document),
     }
     if args.watch {
         activity::clear();
@@ -44,6 +49,41 @@ pub async fn run(cluster: &Cluster, console: Console, args: ShowArgs) -> anyhow:
             .await?;
     }
     Ok(())
+}
+
+/// Prints the text about a key and its aliases, and returns the JSON document.
+pub async fn print_with_aliases(console: Console, key: &Located, set: &KeySet) -> Value {
+    let mut reachable = key.regions.clone();
+    reachable.retain(|it| set.at(it.name()).is_some());
+    let aliases = key_aliases::by_region(&key.key_id, &reachable).await;
+    report::print_text(
+        console,
+        key,
+        set,
+        alias_table(&key.region_names(), &aliases),
+    );
+    let mut document = report::document(key, set);
+    document["aliases_by_region"] = json!(aliases);
+    document
+}
+
+/// A row per alias and a column per region. `None` for a key without aliases.
+fn alias_table(regions: &[String], aliases: &AliasesByRegion) -> Option<Table> {
+    let names: BTreeSet<&String> = aliases.values().flatten().collect();
+    let mut table = Table::new(
+        ["ALIAS"]
+            .into_iter()
+            .chain(regions.iter().map(String::as_str)),
+    );
+    for &name in &names {
+        let cells = regions.iter().map(|it| match aliases.get(it) {
+            Some(here) if here.contains(name) => "present",
+            Some(_) => "missing",
+            None => "?",
+        });
+        table.row([name.as_str()].into_iter().chain(cells));
+    }
+    (!names.is_empty()).then_some(table)
 }
 
 /// A watch of all the key's regions that has heard of each of them, except of

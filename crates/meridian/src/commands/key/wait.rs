@@ -88,7 +88,8 @@ async fn add_future_replicas(
     let served = cluster.regions().await?;
     for name in names {
         if !key.region_names().contains(name) {
-            key.regions.push(served_region(&served, name)?);
+            key.regions
+                .push(served_region(cluster, &served, name).await?);
         }
     }
     Ok(())

@@ -130,7 +130,7 @@ fn key_id(key: &str) -> &str {
 /// aliases, so errors are ignored.
 async fn targets(cluster: &Cluster, alias: &str) -> HashSet<String> {
     let regions = cluster.regions().await.unwrap_or_default();
-    let lists = regions.iter().map(aliases);
+    let lists = regions.iter().map(|it| aliases(it, None));
     let lists = join_all(lists.map(|list| tokio::time::timeout(ALIAS_TIMEOUT, list))).await;
     let pairs = lists.into_iter().flatten().flatten().flatten();
     let named = pairs.filter(|(_, name)| name == alias);

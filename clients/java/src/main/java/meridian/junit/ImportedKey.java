@@ -31,7 +31,7 @@ public final class ImportedKey {
     return this;
   }
 
-  /** Its 32 bytes. Default: random. */
+  /** Its 32 bytes, or 16 in China. Default: random. */
   public ImportedKey material(byte[] bytes) {
     material = bytes.clone();
     return this;

@@ -9,6 +9,13 @@
 //! `observe`, `protocol`, `routing`, `server`.
 //!
 //! There are no rules about keys here, no Raft and no disk.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | a gRPC stream | `protocol/grpc/` |
+//! | an unauthenticated connection | `server/` |
+//! | an IAM or STS request | `protocol/aws_query.rs`, then `iam.rs` in `meridian-serving` |
+//! | an audit record | `audit/cloud_trail.rs` |
 
 mod audit;
 mod auth;

@@ -5,6 +5,17 @@
 //! [`RunResult`] holds every decision, so callers only display it.
 //!
 //! Nothing here parses a command line or prints.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | an application | `runner.rs`, then `result.rs`; its environment: `app/`; its launcher: `app/launchers.rs` |
+//! | a run without requests | `diagnosis.rs` |
+//! | a service | `timeline/service.rs`, then `service.rs` in `meridian-analysis`; `--failover`: `commands/test/failover.rs` in `meridian` |
+//! | `--role` | `role.rs` |
+//! | a cluster for each test | `clusters.rs` |
+//! | per-test requests and faults | `plugins/` reports tests and call sites from inside test runners, and `tracer.rs` matches them with requests |
+//! | moto and tox | the Python plugins, which every run loads |
+//! | what a write changed | `write_effect.rs` |
 
 pub mod app;
 pub mod limits;

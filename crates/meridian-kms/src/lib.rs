@@ -9,6 +9,14 @@
 //! There is no clock, no socket, no disk, no task and no source of randomness
 //! in this crate: time and [`Entropy`](meridian_crypto::Entropy) come in as
 //! arguments.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | a rotation | `ops/rotate_key_on_demand.rs`, then `key_set.rs` and `region/rotation_end.rs` |
+//! | an IAM or STS request | `iam/plan.rs`; a web identity token: `iam/web_identity.rs` |
+//! | a restart with a seed file | `region/seeded.rs` |
+//! | an external key store | `planning/external.rs` encrypts with KMS's own material and returns a request for the proxy; the node plans again with the response |
+//! | audit records of a region's own actions | `audit/service_event.rs`, which compares the state before and after |
 
 // The fixture names this crate as the tests outside of it do.
 #[cfg(test)]

@@ -3,6 +3,19 @@
 //!
 //! The folders are layers, and each uses only those below it. ARCHITECTURE.md lists them in order,
 //! and `tests/tests/tidy/modules.rs` enforces that order.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | a gRPC stream | `serving/key_watch.rs` |
+//! | a health check | `health/node.rs`, then `probe.rs` in `meridian-raft` |
+//! | the control API | `proto/meridian/v1/control.proto`, then `admin/control/` |
+//! | why a request failed | `serving/tracker.rs`, then `explain.rs` in `meridian-chaos` |
+//! | a reset or snapshot | `up/lifecycle.rs`, then `up/origin.rs`, `routing/generation.rs` and `snapshot/` |
+//! | a seed file | `seeding/region_seeder.rs`, then `key_seeder.rs` |
+//! | a backup of a cluster of processes | `snapshot/collect.rs`, then `cut.rs`; restored by `process/restore.rs` |
+//! | a change of members | `members/`, then `membership.rs` in `meridian-raft` |
+//! | the audit log | `audit/audit_log.rs` |
+//! | key usage | `background/key_uses.rs` tracks it in memory, and `usage_flush.rs` commits it every ten seconds |
 
 mod admin;
 mod audit;

@@ -8,6 +8,13 @@
 //!
 //! There is no clock, no network and no chance here: time comes in as
 //! milliseconds since the driver began.
+//!
+//! | Topic | Start with |
+//! |---|---|
+//! | the request of a step | `bindings.rs`, then `request.rs` |
+//! | the keys of a seed file | `seed/steps.rs` |
+//! | `seed import` | `seed/import.rs`; its failover risks: `key/failover.rs` in `meridian-analysis` |
+//! | per-test faults | `planned_fault.rs` |
 
 pub mod action;
 pub mod answer;

@@ -1,218 +1,22 @@
-//! Which crate depends on which: ARCHITECTURE.md's picture, and no other arrow.
+//! A crate depends only on crates in the layers below its own, as ARCHITECTURE.md numbers them.
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::repository::{cargo, expect_none};
+use crate::repository::{cargo, expect_none, read};
 
-/// The arrows of normal and build dependencies.
-const ARROWS: &[(&str, &[&str])] = &[
-    ("base2histogram", &[]),
-    ("meridian-escape", &[]),
-    ("meridian-input", &[]),
-    ("meridian-proto", &[]),
-    ("meridian-crypto", &[]),
-    ("meridian-iam", &[]),
-    (
-        "meridian-kms",
-        &["meridian-crypto", "meridian-iam", "meridian-proto"],
-    ),
-    (
-        "meridian-chaos",
-        &["meridian-crypto", "meridian-kms", "meridian-proto"],
-    ),
-    (
-        "meridian-fuzz",
-        &[
-            "meridian-api",
-            "meridian-cloudtrail",
-            "meridian-crypto",
-            "meridian-emulators",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-        ],
-    ),
-    ("meridian-raft", &[]),
-    (
-        "meridian-compat",
-        &["meridian-kms", "meridian-proto", "meridian-raft"],
-    ),
-    (
-        "meridian-emulators",
-        &[
-            "meridian-api",
-            "meridian-chaos",
-            "meridian-crypto",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-        ],
-    ),
-    ("meridian-tls", &[]),
-    (
-        "meridian-serving",
-        &["meridian-chaos", "meridian-crypto", "meridian-kms"],
-    ),
-    (
-        "meridian-api",
-        &[
-            "meridian-chaos",
-            "meridian-iam",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-serving",
-            "meridian-tls",
-        ],
-    ),
-    (
-        "meridian-node",
-        &[
-            "meridian-analysis",
-            "meridian-api",
-            "meridian-chaos",
-            "meridian-compat",
-            "meridian-crypto",
-            "meridian-emulators",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-raft",
-            "meridian-scenario",
-            "meridian-serving",
-            "meridian-tls",
-        ],
-    ),
-    (
-        "meridian-judge",
-        &["meridian-chaos", "meridian-crypto", "meridian-kms"],
-    ),
-    ("meridian-report", &["meridian-analysis", "meridian-judge"]),
-    (
-        "meridian-analysis",
-        &[
-            "meridian-chaos",
-            "meridian-crypto",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-        ],
-    ),
-    (
-        "meridian-scenario",
-        &[
-            "meridian-chaos",
-            "meridian-crypto",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-        ],
-    ),
-    (
-        "meridian-sim",
-        &[
-            "meridian-chaos",
-            "meridian-crypto",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-            "meridian-serving",
-        ],
-    ),
-    (
-        "meridian-client",
-        &[
-            "meridian-analysis",
-            "meridian-chaos",
-            "meridian-crypto",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-        ],
-    ),
-    (
-        "meridian-harness",
-        &[
-            "meridian-analysis",
-            "meridian-chaos",
-            "meridian-client",
-            "meridian-emulators",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-node",
-            "meridian-proto",
-            "meridian-scenario",
-            "meridian-tls",
-        ],
-    ),
-    (
-        "meridian-hunt",
-        &[
-            "meridian-analysis",
-            "meridian-chaos",
-            "meridian-harness",
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-        ],
-    ),
-    (
-        "meridian-cloudtrail",
-        &[
-            "meridian-kms",
-            "meridian-proto",
-            "meridian-scenario",
-            "meridian-sim",
-        ],
-    ),
-    // For the cluster launcher. Its arrows to the product's crates are not listed: see `OUTSIDE`.
-    ("meridian-bench", &["meridian-tests"]),
-    // A client like any other: it starts the program, and signs its requests.
-    ("meridian-testing", &["meridian-iam"]),
-    (
-        "meridian",
-        &[
-            "meridian-analysis",
-            "meridian-chaos",
-            "meridian-client",
-            "meridian-cloudtrail",
-            "meridian-compat",
-            "meridian-crypto",
-            "meridian-emulators",
-            "meridian-harness",
-            "meridian-hunt",
-            "meridian-iam",
-            "meridian-judge",
-            "meridian-kms",
-            "meridian-node",
-            "meridian-proto",
-            "meridian-report",
-            "meridian-scenario",
-            "meridian-sim",
-            "meridian-tls",
-        ],
-    ),
+/// The one upward dependency, which only tests have: those of replication check the guarantees.
+const UPWARD_IN_TESTS: (&str, &str) = ("meridian-kms", "meridian-judge");
+
+/// They have no layer and may use any crate. No crate with a layer depends on them.
+const OUTSIDE: [&str; 5] = [
+    "base2histogram",
+    "meridian-bench",
+    "meridian-fuzz",
+    "meridian-testing",
+    "meridian-tests",
 ];
-
-/// Arrows that only the tests of a crate have.
-const DEV_ARROWS: &[(&str, &[&str])] = &[
-    ("meridian-cloudtrail", &["meridian-judge"]),
-    ("meridian-kms", &["meridian-judge"]),
-    ("meridian-report", &["meridian-sim"]),
-];
-
-/// Every crate may use these.
-const TEXT: [&str; 2] = ["meridian-escape", "meridian-input"];
-
-/// They look at the product from outside; no product crate depends on them.
-const OUTSIDE: [&str; 2] = ["meridian-bench", "meridian-tests"];
 
 /// Who alone may name a dependency in its manifest.
 const OWNED: [(&str, &[&str]); 3] = [
@@ -221,16 +25,22 @@ const OWNED: [(&str, &[&str]); 3] = [
     ("sled", &["meridian-raft", "meridian-compat"]),
 ];
 
-fn allowed(from: &str, to: &str, dev: bool) -> bool {
-    let in_table = |table: &[(&str, &[&str])]| {
-        let row = table.iter().find(|(name, _)| *name == from);
-        row.is_some_and(|(_, targets)| targets.contains(&to))
+/// The layer of each crate, from table rows that start with a number and a name.
+fn layers(page: &str) -> BTreeMap<String, u32> {
+    let row = |line: &str| {
+        let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);
+        let layer = cells.next()?.parse().ok()?;
+        Some(match cells.next()?.trim_matches('`') {
+            "meridian" => ("meridian".to_owned(), layer),
+            name => (format!("meridian-{name}"), layer),
+        })
     };
-    TEXT.contains(&to) || in_table(ARROWS) || dev && in_table(DEV_ARROWS)
+    page.lines().filter_map(row).collect()
 }
 
-/// What `cargo metadata` shows that the tables do not allow.
+/// What `cargo metadata` shows that the layers do not allow.
 fn wrong_arrows(metadata: &Value) -> Vec<String> {
+    let layers = layers(&read("ARCHITECTURE.md"));
     let list = |value: &Value, key: &str| value[key].as_array().cloned().unwrap_or_default();
     let packages = list(metadata, "packages");
     let members = list(metadata, "workspace_members");
@@ -242,10 +52,8 @@ fn wrong_arrows(metadata: &Value) -> Vec<String> {
     let names: Vec<String> = ours.iter().map(|it| text(&it["name"])).collect();
     let mut wrong = Vec::new();
     for (from, package) in names.iter().zip(ours) {
-        if !is_outside(from) && ARROWS.iter().all(|(name, _)| name != from) {
-            wrong.push(format!(
-                "{from} is in no table of this test: draw its arrows"
-            ));
+        if !is_outside(from) && !layers.contains_key(from) {
+            wrong.push(format!("{from} has no layer in ARCHITECTURE.md"));
         }
         for dependency in list(package, "dependencies") {
             let to = text(&dependency["name"]);
@@ -256,10 +64,11 @@ fn wrong_arrows(metadata: &Value) -> Vec<String> {
             {
                 wrong.push(format!("{from} names {to}, which belongs to another crate"));
             }
-            if !names.contains(&to) || is_outside(from) && !is_outside(&to) {
+            if !names.contains(&to) || is_outside(from) {
                 continue;
             }
-            if !allowed(from, &to, dev) {
+            let is_exempt = dev && (from.as_str(), to.as_str()) == UPWARD_IN_TESTS;
+            if layers.get(&to) <= layers.get(from) && !is_exempt {
                 let kind = if dev { " in its tests" } else { "" };
                 wrong.push(format!("{from} may not depend on {to}{kind}"));
             }
@@ -277,11 +86,9 @@ fn crates_depend_on_each_other_as_the_map_says() {
     let printed = cargo(&["metadata", "--no-deps", "--format-version", "1"]);
     let metadata: Value = serde_json::from_str(&printed).expect("cargo prints JSON");
     let members = metadata["workspace_members"].as_array().map_or(0, Vec::len);
-    assert!(
-        members >= ARROWS.len(),
-        "{members} crates are too few to be all"
-    );
     expect_none(wrong_arrows(&metadata));
+    let listed = layers(&read("ARCHITECTURE.md")).len() + OUTSIDE.len();
+    assert_eq!(members, listed, "a listed crate does not exist");
 }
 
 #[test]
@@ -318,12 +125,17 @@ fn another_arrow_or_another_owner_is_found() {
         ["meridian-kms may not depend on meridian-chaos"]
     );
     assert_eq!(
-        wrong("meridian-raft", "meridian-chaos", "dev".into()),
-        ["meridian-raft may not depend on meridian-chaos in its tests"]
+        wrong("meridian-crypto", "meridian-chaos", "dev".into()),
+        ["meridian-crypto may not depend on meridian-chaos in its tests"]
     );
     assert_eq!(
         wrong("meridian-node", "sled", Value::Null),
         ["meridian-node names sled, which belongs to another crate"]
+    );
+    assert_eq!(
+        wrong("meridian-chaos", "meridian-chaos", Value::Null),
+        ["meridian-chaos may not depend on meridian-chaos"],
+        "a dependency within a layer"
     );
     assert_eq!(wrong("meridian-new", "serde", Value::Null).len(), 1);
 }

@@ -98,6 +98,19 @@ async fn a_node_that_joins_founds_no_region_and_is_filled_by_one() {
     let mut cluster = LocalCluster::start_only(REGION, &[]).await;
     let client = cluster.client(REGION);
     client.create_external_key().await.expect("a key");
+    // A region with a second empty log could not fill it.
+    for id in [2, 3] {
+        let look = async || {
+            cluster
+                .gauges(NodeName { id, ..founder })
+                .await
+                .map(|it| it.keys())
+        };
+        eventually("the others have the key", WITHIN, look, |keys| {
+            *keys == Some(1)
+        })
+        .await;
+    }
     cluster.kill_nodes([founder]);
     std::fs::remove_dir_all(cluster.data_dir(founder)).expect("a stopped node's directory");
     cluster.set("MERIDIAN_JOINS", "true");

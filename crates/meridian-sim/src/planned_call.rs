@@ -1,9 +1,10 @@
 //! The request that a client is going to send, with what the judge has to know about it.
 
-use meridian_crypto::{Material, MaterialId};
+use meridian_crypto::{ImportRules, KeySpec, MaterialId};
 use meridian_kms::{AccountId, KeyRef, Request, Timestamp};
 use meridian_proto::v1::*;
 use meridian_scenario::import;
+use meridian_scenario::request::material_of_len;
 
 use crate::dice::Dice;
 use crate::known_keys::KnownKey;
@@ -212,7 +213,10 @@ impl World {
             import_type: Some(import_type.into()),
             ..Default::default()
         };
-        let wrapped = wrapping::wrap(&wrapping::material(number));
+        let wrapped = wrapping::wrap(&material_of_len(
+            number,
+            self.import_rules(region).raw_len(),
+        ));
         let request = import::import_request(request, Some(token.clone()), wrapped);
         PlannedCall {
             bytes: Some(number),
@@ -237,8 +241,17 @@ impl World {
         key.is_some_and(|key| key.shared.materials.is_empty() && key.is_primary())
     }
 
+    fn import_rules(&self, region: usize) -> ImportRules {
+        ImportRules {
+            spec: KeySpec::SymmetricDefault,
+            in_china: self.names[region].is_in_china(),
+        }
+    }
+
     pub(crate) fn material_id(&self, region: usize, key: &KeyRef, number: u64) -> MaterialId {
-        let material = Material::from_bytes(&wrapping::material(number))
+        let rules = self.import_rules(region);
+        let material = rules
+            .read(&material_of_len(number, rules.raw_len()))
             .expect("simulated material has the right length");
         let vault = &self.groups[region].vault;
         vault.material_id(&key.id, &material)

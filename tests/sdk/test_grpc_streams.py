@@ -9,7 +9,7 @@ import pytest
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from calls import create_key, eventually, new_material
-from cluster import CALL_S, EU, US
+from cluster import ACCOUNT, CALL_S, EU, US
 from grpc_client import GrpcClient, aws_code, heal, two_regions
 from key_set import KeySet
 
@@ -164,6 +164,16 @@ def test_a_stream_can_wait_for_a_replica_and_ends_with_its_deletion(cluster, cli
     cluster.kms(EU).schedule_key_deletion(KeyId=key_id, PendingWindowInDays=7)
     cluster.advance_clock("8d")
     assert list(states)[-1].deleted
+
+
+def test_a_blocker_has_the_sentence_of_key_show_and_the_request_to_send(cluster, client):
+    keys = KeySet(cluster, US, EU)
+    material_id = keys.import_new(new_material())
+    [blocker] = next(client.watch(US, keys.key_id)).rotation_blockers
+    assert (blocker.operation, blocker.regions) == ("ImportKeyMaterial", [EU])
+    assert blocker.key_material_id == material_id
+    shown = cluster.command("key", "show", keys.key_id, "--account", ACCOUNT)
+    assert blocker.sentence in shown.splitlines()
 
 
 def test_the_regions_that_a_rotation_waits_for_are_data(cluster, client):

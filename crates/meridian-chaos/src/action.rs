@@ -113,7 +113,7 @@ impl Fault {
     }
 
     /// Whether it targets one node, or the link between two.
-    pub(crate) fn is_on_single_nodes(&self) -> bool {
+    pub fn is_on_single_nodes(&self) -> bool {
         matches!(self.at, At::Node(_) | At::Link(_)) && self.region().is_some()
     }
 

@@ -3,7 +3,7 @@
 use meridian_crypto::MaterialId;
 use meridian_proto::v1::stretch::Phase;
 
-use crate::action::{Action, OnKey, OnMessage, OnNode};
+use crate::action::{Action, OnKey, OnMessage, OnNode, OnRequest};
 use crate::{At, Fault, When, key_names};
 
 /// What a region has yet to hear.
@@ -44,6 +44,38 @@ impl Fault {
         Some(ReplicationDelay {
             text: text + self.when.period_ms.map_or("", |_| " intermittently"),
             blocks: blocks && self.when == When::default(),
+        })
+    }
+
+    /// A clause that says why the primary key in this region could not start or end a rotation,
+    /// even without replicas.
+    pub fn blocks_rotation(&self, key_names: &[String], region: &str) -> Option<String> {
+        let is_here = self.region() == Some(region) && !self.is_on_single_nodes();
+        let blocks = match (self.action(), &self.at) {
+            (Action::Node(OnNode::StopClock), _) => true,
+            (Action::Node(action), _) => self
+                .on_region(action, (region, region))
+                .is_some_and(|(_, blocks)| blocks),
+            (Action::Key(OnKey::HoldPhase(Phase::Prepare)), At::Keys(keys)) => {
+                key_names::matches(keys.key_id.as_deref(), key_names)
+            }
+            (
+                Action::Request(OnRequest::Refuse(_) | OnRequest::Hang | OnRequest::Disconnect),
+                At::Calls(calls),
+            ) => {
+                let is_rotation = match &calls.operation {
+                    Some(operation) => operation == "RotateKeyOnDemand",
+                    None => calls.service.as_deref().is_none_or(|it| it == "kms"),
+                };
+                is_rotation && key_names::matches(calls.key_id.as_deref(), key_names)
+            }
+            _ => false,
+        };
+        (is_here && blocks && self.when == When::default()).then(|| {
+            format!(
+                "a {} fault is active there",
+                self.kind().effect.replace('_', "-")
+            )
         })
     }
 

@@ -1,14 +1,10 @@
 //! A key set as its regions see it, each for itself, and what can be read from that.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use meridian_analysis::key::{self, KeyByRegion, KeyStatus};
+use meridian_analysis::key::{self, WatchedStatus, is_restoring, snapshot};
 use meridian_chaos::Fault;
-use meridian_crypto::KeySpec;
-use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
-use meridian_kms::{KeyState, KeyUsage, KmsArn, MaterialState, Timestamp, VecMap, Version};
-use meridian_proto::v1::{KeySetMaterial, KeySetRotation, KeySetState};
+use meridian_proto::v1::{KeySetMaterial, KeySetState};
 
 /// State of a material that encrypts.
 pub const CURRENT: &str = "CURRENT";
@@ -33,6 +29,8 @@ pub struct KeySet {
     outdated: BTreeMap<String, KeySetState>,
     /// The active faults, as of the last `Watch::with_faults`.
     pub faults: Vec<Fault>,
+    /// Whether the cluster has listed them.
+    pub knows_faults: bool,
 }
 
 impl KeySet {
@@ -63,16 +61,9 @@ impl KeySet {
     }
 
     /// What the key waits for, in the sentences that the console shows too.
-    pub fn status(&self, regions: &[String], is_external: bool) -> KeyStatus {
-        let known = self.states.iter().filter_map(|(region, state)| {
-            let mut snapshot = snapshot(state)?;
-            snapshot.external = is_external;
-            Some((region.parse().ok()?, Arc::new(snapshot)))
-        });
-        let known: KeyByRegion = known.collect();
-        let silent = regions.iter().filter(|it| self.at(it).is_none());
-        let silent = silent.filter_map(|it| it.parse().ok()).collect();
-        key::key_status(&known, &silent, &self.faults)
+    pub fn status(&self, regions: &[String], is_external: bool) -> WatchedStatus {
+        let states: Vec<_> = self.states.values().collect();
+        key::watched_status(&states, regions, is_external, &self.faults)
     }
 
     /// The material as the region knows it.
@@ -87,9 +78,8 @@ impl KeySet {
 
     /// Whether the region knows the material's ID, and its key state allows an import.
     pub fn can_import(&self, region: &str, id: &str) -> bool {
-        self.at(region).is_some_and(|state| {
-            material(state, id).is_some() && !TRANSIENT_STATES.contains(&state.key_state.as_str())
-        })
+        self.at(region)
+            .is_some_and(|state| material(state, id).is_some() && accepts_imports(state))
     }
 
     /// Whether the material has this state in all of the regions.
@@ -126,6 +116,11 @@ impl KeySet {
         }
         ids
     }
+}
+
+/// Whether an import need not wait for the key state to change.
+pub fn accepts_imports(state: &KeySetState) -> bool {
+    !TRANSIENT_STATES.contains(&state.key_state.as_str()) || is_restoring(state)
 }
 
 /// The material with this id.
@@ -175,72 +170,10 @@ fn differences(before: Option<&KeySetState>, after: &KeySetState) -> Vec<String>
     lines
 }
 
-/// The material that a rotation makes current, as far as there is one.
-pub fn rotating_to(rotation: &KeySetRotation) -> &str {
-    rotation.key_material_id.as_deref().map_or("nothing", short)
-}
-
-/// A state in the form that `meridian_analysis::key` reads. What WatchKeySet does not send has a
-/// default value, on which neither differences nor the status depend.
-fn snapshot(state: &KeySetState) -> Option<KeySnapshot> {
-    let material = |it: &KeySetMaterial| {
-        let mut states = MaterialState::ALL.into_iter();
-        Some(MaterialSnapshot {
-            id: it.key_material_id.parse().ok()?,
-            state: states.find(|state| state.name() == it.key_material_state)?,
-            registered: Version::default(),
-            held: it.import_state.as_deref().is_none_or(|it| it == IMPORTED),
-            expires: it.valid_to.as_ref().map(Timestamp::from_proto),
-            rotated: it.rotation_date.is_some(),
-        })
-    };
-    let (mut replicas, mut reported) = (VecMap::new(), VecMap::new());
-    for member in state.members.iter().filter(|it| !it.is_primary) {
-        let held = member.held_key_material_ids.iter();
-        let held = held.filter_map(|it| it.parse().ok()).collect();
-        replicas.insert(member.region.parse().ok()?, Version::default());
-        reported.insert(member.region.parse().ok()?, held);
-    }
-    let rotation = state.rotation.as_ref().map(|it| {
-        let material = it.key_material_id.as_ref().and_then(|it| it.parse().ok());
-        (material, replicas.clone())
-    });
-    Some(KeySnapshot {
-        key: KmsArn::parse(&state.arn).ok()?.key()?,
-        author: state.primary_region == state.region,
-        state: KeyState::ALL
-            .into_iter()
-            .find(|it| it.name() == state.key_state)?,
-        version: Version {
-            epoch: state.epoch,
-            number: state.version,
-        },
-        primary: state.primary_region.parse().ok()?,
-        external: state.materials.iter().any(|it| it.import_state.is_some()),
-        materials: state
-            .materials
-            .iter()
-            .map(material)
-            .collect::<Option<_>>()?,
-        handing_over_to: state
-            .handing_over_to
-            .as_ref()
-            .and_then(|it| it.parse().ok()),
-        replicas,
-        reported,
-        rotation,
-        description: String::new(),
-        aliases: Vec::new(),
-        enabled: true,
-        spec: KeySpec::SymmetricDefault,
-        usage: KeyUsage::default(),
-        days_until_deletion: None,
-        on_demand_rotations: 0,
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use meridian_proto::v1::KeySetRotation;
+
     use super::*;
     use crate::test_support::state;
 

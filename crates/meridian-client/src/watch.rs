@@ -12,10 +12,12 @@ use tokio::task::JoinSet;
 use crate::call_failed::CallFailed;
 use crate::cluster::Cluster;
 use crate::key_set::KeySet;
+use crate::key_state;
 use crate::region::Region;
 use crate::retry::Backoff;
-use meridian_chaos::Fault;
-use meridian_proto::v1::{KeySetState, ListFaultsRequest};
+use futures::future::join_all;
+use meridian_chaos::{At, Fault, with_alias_prefix};
+use meridian_proto::v1::{Calls, KeySetState, Keys, ListFaultsRequest};
 
 /// How long nothing may happen before a waiting user is told why.
 const QUIET: Duration = Duration::from_secs(3);
@@ -86,12 +88,35 @@ impl Watch {
     /// not list them in time, the status has no causes.
     pub async fn with_faults(&mut self) -> &KeySet {
         let listed = tokio::time::timeout(QUIET, self.cluster.list_faults(ListFaultsRequest {}));
-        let listed = listed.await.ok().and_then(Result::ok).unwrap_or_default();
-        let faults = listed.faults.into_iter();
-        self.set.faults = faults
-            .filter_map(|it| Fault::from_proto(it, String::new(), 0).ok())
-            .collect();
+        let listed = listed.await.ok().and_then(Result::ok);
+        self.set.knows_faults = listed.is_some();
+        let faults = listed.unwrap_or_default().faults.into_iter();
+        let faults = faults.filter_map(|it| Fault::from_proto(it, String::new(), 0).ok());
+        self.set.faults = join_all(faults.map(|it| self.with_key_id(it))).await;
         &self.set
+    }
+
+    /// Replaces the alias in a fault's target with the key ID, because the streams have no aliases.
+    async fn with_key_id(&self, mut fault: Fault) -> Fault {
+        if let At::Keys(Keys {
+            region,
+            key_id: Some(name),
+            ..
+        })
+        | At::Calls(Calls {
+            region,
+            key_id: Some(name),
+            ..
+        }) = &mut fault.at
+            && let alias = with_alias_prefix(name)
+            && alias.starts_with("alias/")
+            && let Ok(region) = self.cluster.region(region)
+            && let Ok(Ok(state)) =
+                tokio::time::timeout(QUIET, key_state::get(&region, &alias)).await
+        {
+            *name = state.key_id;
+        }
+        fault
     }
 
     /// Waits for the next news and gives what became different. A region that

@@ -1,13 +1,13 @@
 //! Replays log entries of any release with the result that they had in that release.
 //!
-//! A log holds commands, not their results. An old entry is applied by the current rules, and each
-//! rule that has changed since is then corrected here. The result has to be exact, down to version
+//! A log holds commands, not their results. An entry of the first release is applied by `Rules::V4`, and
+//! each rule that differs is then corrected here. The result has to be exact, down to version
 //! numbers and feed positions: other regions refer to those, and a node that starts from a snapshot
 //! has to agree with one that replays the log. See decision 24.
 
 use anyhow::Context as _;
 use meridian_kms::{
-    AliasRef, Change, CommitResult, Entry, ErrorCode, Key, KeyRef, Region, Timestamp,
+    AliasRef, Change, CommitResult, Entry, ErrorCode, Key, KeyRef, Region, Rules, Timestamp,
 };
 use serde_json::{Value, json};
 
@@ -24,8 +24,9 @@ pub fn apply(region: &mut Region, bytes: &[u8]) -> anyhow::Result<CommitResult> 
     }
     let mut entry = body(bytes)?;
     let at = Timestamp(entry["at"].as_i64().context("the entry has no timestamp")?);
-    let mut replay = Replay { region, at };
-    replay.change(entry["change"].take())?;
+    region.with_rules(Rules::V4, |region| {
+        Replay { region, at }.change(entry["change"].take())
+    })?;
     // Old snapshots do not say how many entries they cover, so old entries are not counted.
     region.clear_history();
     // Whoever proposed the entry is not waiting any more.
@@ -65,7 +66,7 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// Applies a change by the current rules, and then the old rules for rotations.
+    /// Applies a change by `Rules::V4`, and then the old rules for rotations.
     fn apply(&mut self, change: Value) -> anyhow::Result<CommitResult> {
         self.region.advance_to(self.at);
         let before = self.region.clone();
@@ -185,6 +186,7 @@ impl Replay<'_> {
             at: self.at,
             leader: 0,
             change,
+            rules: Rules::V4,
         }
     }
 }

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_crypto::MaterialId;
-use meridian_kms::Version;
 use meridian_kms::{KeyRef, KeyState, Operation};
 
 use crate::history::{HistoryEvent, Invoked, Returned};
@@ -13,16 +12,18 @@ use crate::verdict::{CheckResult, Promise, PromiseContext};
 
 type KeyInRegion = (usize, KeyRef);
 
-/// A material as one registration.
-type Registered = (MaterialId, Version);
-
 /// What clients were told.
 #[derive(Clone, Default)]
 pub struct Acknowledged {
     applied: BTreeSet<u64>,
     refused: BTreeSet<u64>,
-    imported: BTreeMap<KeyInRegion, BTreeSet<Registered>>,
-    deleted: BTreeMap<KeyInRegion, BTreeSet<Registered>>,
+    imported: BTreeMap<KeyInRegion, BTreeSet<MaterialId>>,
+    deleted: BTreeMap<KeyInRegion, BTreeSet<MaterialId>>,
+    /// Pending material that was deleted at the primary key, and not imported there again. That
+    /// deletion applies to every region, also to an import that has not heard of it.
+    deleted_everywhere: BTreeMap<KeyRef, BTreeSet<MaterialId>>,
+    /// For each import under way, the materials whose deletion at the primary key overlaps it.
+    overlapped: BTreeMap<u64, BTreeSet<MaterialId>>,
     /// Calls under way, or of unknown outcome, that may undo either.
     undoing: BTreeMap<(KeyInRegion, Operation), u64>,
 }
@@ -55,7 +56,13 @@ impl Promise for Acknowledged {
                     );
                 }
             }
-            HistoryEvent::Saw { region, key, .. } => return self.saw(*region, key, context),
+            HistoryEvent::Saw { region, key, .. } => {
+                self.follow_primary(last, key);
+                return self.saw(*region, key, context);
+            }
+            HistoryEvent::Unknown { call, .. } => {
+                self.overlapped.remove(call);
+            }
             HistoryEvent::Gone { region, key, .. } => {
                 context.checked("R5, a key that is gone");
                 self.imported.remove(&(*region, *key));
@@ -73,6 +80,19 @@ impl Promise for Acknowledged {
         }
         Ok(())
     }
+
+    fn restored(&mut self, seen: &HistoryEvent, _: &mut PromiseContext<'_>) {
+        // A deletion from before the history may still be on its way to this replica.
+        if let HistoryEvent::Saw { key, .. } = seen
+            && !key.author
+        {
+            let pending = key.materials.iter().filter(|it| !it.state.is_permanent());
+            self.deleted_everywhere
+                .entry(key.key)
+                .or_default()
+                .extend(pending.map(|it| it.id));
+        }
+    }
 }
 
 impl Acknowledged {
@@ -82,13 +102,43 @@ impl Acknowledged {
             *self.undoing.entry((place, call.operation)).or_default() += 1;
             if call.operation == IMPORT {
                 self.deleted.remove(&place);
+                let deleted = self.deleted_everywhere.get(&key).cloned();
+                self.overlapped
+                    .insert(call.call, deleted.unwrap_or_default());
             } else {
                 self.imported.remove(&place);
             }
         }
     }
 
+    /// Notes the materials that the primary key stops or starts listing.
+    fn follow_primary(&mut self, last: Option<&KeySnapshot>, key: &KeySnapshot) {
+        let Some(last) = last.filter(|it| it.author && key.author) else {
+            return;
+        };
+        if let Some(deleted) = self.deleted_everywhere.get_mut(&key.key) {
+            deleted.retain(|id| key.material(id).is_none());
+        }
+        for material in last
+            .materials
+            .iter()
+            .filter(|it| key.material(&it.id).is_none())
+        {
+            self.deleted_everywhere
+                .entry(key.key)
+                .or_default()
+                .insert(material.id);
+            for imported in self.imported.values_mut() {
+                imported.remove(&material.id);
+            }
+            for overlapped in self.overlapped.values_mut() {
+                overlapped.insert(material.id);
+            }
+        }
+    }
+
     fn ended(&mut self, call: &Invoked) {
+        self.overlapped.remove(&call.call);
         if let Some(key) = call.key
             && let Some(under_way) = self.undoing.get_mut(&((call.region, key), call.operation))
         {
@@ -100,6 +150,7 @@ impl Acknowledged {
         let Some(call) = written(returned.call, context) else {
             return;
         };
+        let overlapped = self.overlapped.remove(&call.call).unwrap_or_default();
         self.ended(call);
         context.checked("R5 nothing acknowledged is lost");
         let (Some(key), Some(id)) = (call.key, returned.material) else {
@@ -117,15 +168,18 @@ impl Acknowledged {
         }
         // Something else may have happened between commit and answer.
         let now = context.keys.get(&(key, call.region));
+        if overlapped.contains(&id) && now.is_some_and(|it| !it.is_primary()) {
+            return;
+        }
         let now = now.and_then(|it| it.material(&id));
         match now {
             Some(it) if it.held && it.expires.is_none() && call.operation == IMPORT => {
                 let imported = self.imported.entry(place).or_default();
-                imported.insert((id, it.registered));
+                imported.insert(id);
             }
             Some(it) if !it.held && call.operation == DELETE => {
                 let deleted = self.deleted.entry(place).or_default();
-                deleted.insert((id, it.registered));
+                deleted.insert(id);
             }
             Some(_) | None => {}
         }
@@ -154,13 +208,10 @@ impl Acknowledged {
         context: &mut PromiseContext<'_>,
     ) -> CheckResult {
         let place = (region, key.key);
-        let held = |(id, registered): &Registered| {
-            let material = key.material(id).filter(|it| it.registered == *registered);
-            material.map(|it| it.held)
-        };
+        let held = |id: &MaterialId| key.material(id).map(|it| it.held);
         if let Some(imported) = self.imported.get_mut(&place) {
             // Imported once more, this time to expire.
-            imported.retain(|(id, _)| {
+            imported.retain(|id| {
                 !key.material(id)
                     .is_some_and(|it| it.held && it.expires.is_some())
             });
@@ -170,8 +221,7 @@ impl Acknowledged {
             context.checked("R5, an acknowledged import");
             if held(it) == Some(false) {
                 return Err(format!(
-                    "{name} lost key material {} after acknowledging its import",
-                    it.0
+                    "{name} lost key material {it} after acknowledging its import"
                 )
                 .into());
             }
@@ -180,8 +230,7 @@ impl Acknowledged {
             context.checked("R5, an acknowledged deletion");
             if held(it) == Some(true) {
                 return Err(format!(
-                    "{name} has key material {} again after acknowledging its deletion",
-                    it.0
+                    "{name} has key material {it} again after acknowledging its deletion"
                 )
                 .into());
             }

@@ -54,7 +54,9 @@ fn usable(key: KeyRef, to: usize, asked: usize, context: &mut PromiseContext<'_>
     context.checked("an ambiguous ReplicateKey");
     let trouble = match there {
         None => "the primary key lists a replica that does not exist",
-        Some(it) if it.state == KeyState::Creating => "the replica is stuck in Creating",
+        Some(it) if it.state == KeyState::Creating && !it.rotation_needs_import() => {
+            "the replica is stuck in Creating"
+        }
         Some(_) => return Ok(()),
     };
     let what = format!("ReplicateKey of {key} to {name} had an unknown outcome, and {trouble}");

@@ -79,8 +79,9 @@ fn agreed(
             )
             .into());
         }
-        let transient = matches!(it.state, KeyState::Creating | KeyState::Updating);
-        if transient || it.rotation.is_some() || it.handing_over_to.is_some() {
+        let is_unfinished = it.state == KeyState::Creating || it.rotation.is_some();
+        let is_moving = it.state == KeyState::Updating || it.handing_over_to.is_some();
+        if is_moving || is_unfinished && !it.rotation_needs_import() {
             let state = it.state;
             return Err(format!(
                 "key {key} in {name} has an unfinished operation (key state {state:?})"
@@ -114,7 +115,8 @@ fn waiting_material(
     };
     context.checked("R7, waiting material");
     let holds = |it: &KeySnapshot| it.material(&waiting.id).is_some_and(|it| it.held);
-    let complete = regions.len() == 1 || regions.values().all(|it| holds(it));
+    let is_expired_alone = regions.len() == 1 && waiting.expires.is_some();
+    let complete = is_expired_alone || regions.values().all(|it| holds(it));
     if complete == (waiting.state == MaterialState::PendingRotation) {
         return Ok(());
     }

@@ -120,6 +120,15 @@ impl KeySnapshot {
         self.materials.iter().find(|material| material.id == *id)
     }
 
+    /// Whether the running rotation waits for a client to import its material.
+    pub fn rotation_needs_import(&self) -> bool {
+        let material = self
+            .rotation
+            .as_ref()
+            .and_then(|(id, _)| self.material(id.as_ref()?));
+        material.is_some_and(|it| it.state == MaterialState::PendingMultiRegionImportAndRotation)
+    }
+
     /// Whether this region may change the shared properties.
     pub fn is_primary(&self) -> bool {
         self.author && self.handing_over_to.is_none()

@@ -1,6 +1,6 @@
 //! R4: in each epoch, exactly one region may change the shared properties of a key.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use meridian_kms::KeyRef;
 
@@ -12,6 +12,10 @@ use crate::verdict::{CheckResult, Promise, PromiseContext};
 #[derive(Clone, Default)]
 pub struct OnePrimary {
     authors: BTreeMap<(KeyRef, u64), usize>,
+    restored: BTreeSet<usize>,
+    /// Keys whose role a restored region has handed over a second time. R7 requires that they end up
+    /// with one primary.
+    handed_over_twice: BTreeSet<KeyRef>,
 }
 
 impl Promise for OnePrimary {
@@ -28,11 +32,24 @@ impl Promise for OnePrimary {
         let HistoryEvent::Saw { region, key, .. } = seen else {
             return Ok(());
         };
-        if !key.author {
+        if !key.author || self.handed_over_twice.contains(&key.key) {
             return Ok(());
         }
         context.checked(self.name());
         let epoch = key.version.epoch;
+        let successor = key
+            .handing_over_to
+            .as_ref()
+            .and_then(|it| context.place(it));
+        if let Some(successor) =
+            successor.filter(|it| it != region && self.restored.contains(region))
+            && self
+                .authors
+                .get(&(key.key, epoch + 1))
+                .is_some_and(|it| *it != successor)
+        {
+            self.handed_over_twice.insert(key.key);
+        }
         let author = *self.authors.entry((key.key, epoch)).or_insert(*region);
         if author == *region {
             return Ok(());
@@ -46,7 +63,10 @@ impl Promise for OnePrimary {
         .into())
     }
 
-    fn outlives_put_back(&mut self, _: usize) -> bool {
+    fn outlives_put_back(&mut self, region: usize) -> bool {
+        // It has stopped being the primary of any epoch that its backup does not have.
+        self.authors.retain(|_, author| *author != region);
+        self.restored.insert(region);
         true
     }
 }

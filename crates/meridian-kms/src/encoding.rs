@@ -10,6 +10,9 @@ pub const FORMAT: u8 = 1;
 /// keep sessions, and accounts with OIDC providers or revoked access keys of the seed file.
 pub(crate) const FORMAT_4: u8 = 4;
 
+/// The version of every log entry since 0.4.0, and of keys and facts with the fields that it added.
+pub(crate) const FORMAT_5: u8 = 5;
+
 /// Most entries, facts and records fit into so many bytes, and are written without growing.
 const USUAL_BYTES_MAX: usize = 1000;
 
@@ -17,7 +20,9 @@ const USUAL_BYTES_MAX: usize = 1000;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// Written by a later release.
-    #[error("format version {0} is not known; this release reads versions {FORMAT} and {FORMAT_4}")]
+    #[error(
+        "format version {0} is not known; this release reads versions {FORMAT}, {FORMAT_4} and {FORMAT_5}"
+    )]
     Version(u8),
     /// Damaged, or never ours.
     #[error("not a {what}: {error}")]
@@ -36,6 +41,11 @@ impl FormatError {
             error: error.to_string(),
         }
     }
+}
+
+/// The version of a key or a fact.
+pub(crate) fn format_of(has_v5_fields: bool) -> u8 {
+    if has_v5_fields { FORMAT_5 } else { FORMAT }
 }
 
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
@@ -62,7 +72,7 @@ pub(crate) fn decode<T: for<'de> Deserialize<'de>>(
 /// What follows the version; nothing if there is none, which nobody can read.
 pub(crate) fn without_version(bytes: &[u8]) -> Result<&[u8], FormatError> {
     match bytes.split_first() {
-        Some((&(FORMAT | FORMAT_4), rest)) => Ok(rest),
+        Some((&(FORMAT | FORMAT_4 | FORMAT_5), rest)) => Ok(rest),
         Some((&version, _)) => Err(FormatError::Version(version)),
         None => Ok(bytes),
     }

@@ -18,6 +18,7 @@ use crate::planning::managed_key;
 use crate::region::{Region, SeedStep, Standing, Use, automatic_rotation, rotation_end};
 use crate::replication::fact::Fact;
 use crate::request::Response;
+use crate::rules::Rules;
 use crate::time::Timestamp;
 
 /// One agreed step: a change and the leader's clock.
@@ -30,6 +31,9 @@ pub struct Entry {
     #[serde(default)]
     pub leader: u32,
     pub change: Change,
+    /// Stored as the entry's format version.
+    #[serde(skip)]
+    pub rules: Rules,
 }
 
 /// How a committed entry is answered.
@@ -112,18 +116,32 @@ pub enum Change {
     TellAccounts(RegionName),
     /// A step of seeding has finished.
     Seeded(SeedStep),
+    /// A region that this one waits for after a restore is no longer in the configuration.
+    PeerRemoved(RegionName),
 }
 
 impl Entry {
+    /// An entry with the rules of this release.
+    pub fn new(at: Timestamp, leader: u32, change: Change) -> Entry {
+        Entry {
+            at,
+            leader,
+            change,
+            rules: Rules::default(),
+        }
+    }
+
     /// The form that goes into the log.
     pub fn encode(&self) -> Vec<u8> {
         let version = match &self.change {
+            _ if self.rules == Rules::V5 => encoding::FORMAT_5,
             Change::Seeded(_) | Change::AdvanceClockKeepingSessions { .. } => encoding::FORMAT_4,
             Change::Account { account, .. } => account.format(),
             Change::Facts { facts, .. } => facts
                 .iter()
                 .map(Fact::format)
-                .fold(encoding::FORMAT, u8::max),
+                .fold(encoding::FORMAT, u8::max)
+                .min(encoding::FORMAT_4),
             _ => encoding::FORMAT,
         };
         encoding::encode_as(version, self)
@@ -131,7 +149,14 @@ impl Entry {
 
     /// Reads what [`Entry::encode`] wrote.
     pub fn decode(bytes: &[u8]) -> Result<Entry, FormatError> {
-        encoding::decode("log entry", bytes)
+        let rules = match bytes.first() {
+            Some(&encoding::FORMAT_5) => Rules::V5,
+            _ => Rules::V4,
+        };
+        Ok(Entry {
+            rules,
+            ..encoding::decode("log entry", bytes)?
+        })
     }
 }
 
@@ -139,7 +164,7 @@ impl Region {
     /// The next agreed step.
     pub fn apply(&mut self, entry: &Entry) -> CommitResult {
         // Only tests plant bugs; without one this is `carry_out`.
-        planted::apply(self, entry)
+        self.with_rules(entry.rules, |region| planted::apply(region, entry))
     }
 
     fn carry_out(&mut self, entry: &Entry) -> CommitResult {
@@ -186,6 +211,7 @@ impl Region {
             }
             Change::TellAccounts(peer) => self.tell_accounts(peer),
             Change::Seeded(step) => self.record_seed_step(step),
+            Change::PeerRemoved(peer) => self.stop_awaiting(peer),
             Change::Request(change) => return CommitResult::Answered(ops::apply(self, change)),
         }
         CommitResult::Done
@@ -203,11 +229,11 @@ mod tests {
         assert_eq!(error, FormatError::Version(2));
         assert_eq!(
             error.to_string(),
-            "format version 2 is not known; this release reads versions 1 and 4"
+            "format version 2 is not known; this release reads versions 1, 4 and 5"
         );
         assert!(matches!(
-            Region::from_records([("R", b"\x05other")].into_iter()),
-            Err(FormatError::Version(5))
+            Region::from_records([("R", b"\x06other")].into_iter()),
+            Err(FormatError::Version(6))
         ));
     }
 

@@ -251,12 +251,7 @@ impl TestRegion {
 
     /// Agrees on a change: through the log's encoding, and on two nodes.
     pub fn apply(&mut self, change: Change) -> CommitResult {
-        let bytes = Entry {
-            at: self.now,
-            leader: self.leader,
-            change,
-        }
-        .encode();
+        let bytes = Entry::new(self.now, self.leader, change).encode();
         let entry = Entry::decode(&bytes).unwrap();
         assert_eq!(
             entry.encode(),

@@ -6,6 +6,9 @@ mod grant;
 pub mod grant_operation;
 mod key_policy;
 pub mod metadata;
+mod pending_imports;
+mod policy_recovery;
+mod rotation;
 pub mod tag;
 
 use std::collections::BTreeSet;
@@ -16,8 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::arn::{AccountId, AliasName, KeyRef, RegionName};
 use crate::key_set::{
-    Held, KeyState, Origin, ReplicaAttributes, ReplicaReport, ReportedState, SharedProperties,
-    Version,
+    Held, KeyState, ReplicaAttributes, ReplicaReport, ReportedState, SharedProperties, Version,
 };
 use crate::key_store::Custody;
 use crate::planted::{Bug, is_planted};
@@ -28,6 +30,7 @@ pub use alias::{ALIASES_PER_KEY_MAX, Alias};
 pub use grant::{Constraints, GRANTS_PER_KEY_MAX, Grant, GrantId, Party};
 pub use grant_operation::GrantOperation;
 pub use key_policy::KeyPolicy;
+pub use pending_imports::PendingImport;
 
 /// A deletion that has been scheduled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,7 +77,7 @@ pub struct Key {
     pub policy: KeyPolicy,
     /// The AWS service that the key is managed for, if it is an AWS managed key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub managed_for: Option<String>,
+    pub managed_for: Option<Box<str>>,
     /// Tags in this region.
     pub tags: VecMap<String, String>,
     /// The last word of EnableKey and DisableKey.
@@ -103,6 +106,15 @@ pub struct Key {
     /// When a replica that takes its time leaves Creating.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub creating_until: Option<Timestamp>,
+    /// At a replica: the latest import of each material that is not permanent.
+    #[serde(default, skip_serializing_if = "VecMap::is_empty")]
+    pub imports: VecMap<MaterialId, PendingImport>,
+    /// The key was recreated after a restore, without its key policy. No import enables it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_lost_policy: bool,
+    /// After a restore: regions that have the key, although the primary may not list them.
+    #[serde(default, skip_serializing_if = "VecMap::is_empty")]
+    pub unlisted_replicas: VecMap<RegionName, Version>,
 }
 
 impl Role {
@@ -142,6 +154,9 @@ impl Key {
             report: None,
             custody: None,
             creating_until: None,
+            imports: VecMap::new(),
+            has_lost_policy: false,
+            unlisted_replicas: VecMap::new(),
         }
     }
 
@@ -223,6 +238,7 @@ impl Key {
     /// A replica takes its time if a fault says so. One that joined while a rotation was under way
     /// takes no part in it, and starts once it is over.
     fn is_creating(&self, here: &RegionName) -> bool {
+        // fidelity: assumed, a replica that is added during a rotation waits for its end.
         let joined_late = |joined: &Version| {
             let rotation = self.shared.rotation.as_ref();
             rotation.is_some_and(|rotation| rotation.members.get(here) != Some(joined))
@@ -258,20 +274,6 @@ impl Key {
         usable.map(|(id, _)| *id).collect()
     }
 
-    /// Takes over a newer copy of what the set shares, and forgets the bytes
-    /// of materials that it took out, also of those that it registered again
-    /// since: a region that missed the step between ends up like one that saw
-    /// it. Only pending material is ever taken out.
-    pub fn adopt(&mut self, shared: SharedProperties) {
-        self.held.retain(|id, _| {
-            let both = self.shared.material(id).zip(shared.material(id));
-            both.is_some_and(|(old, new)| {
-                old.registered == new.registered || old.state.is_permanent()
-            })
-        });
-        self.shared = shared;
-    }
-
     /// Forgets the bytes of materials that the set no longer has.
     pub fn drop_unregistered(&mut self) {
         let shared = &self.shared;
@@ -281,6 +283,8 @@ impl Key {
     /// What this region would report now, with the sequence of its last
     /// report: a difference to that report is due to the primary.
     pub fn report_now(&self, here: &RegionName, joined: Version) -> ReplicaReport {
+        let mut unlisted = self.unlisted_replicas.clone();
+        unlisted.retain(|it, _| !self.shared.is_in(it));
         ReplicaReport {
             key: self.key,
             region: here.clone(),
@@ -289,6 +293,11 @@ impl Key {
             applied: self.shared.version,
             held: self.held_ids(),
             state: ReportedState::Here(self.state(here)),
+            imports: self.import_ids(),
+            lost_at: None,
+            policy: None,
+            primary: None,
+            unlisted_replicas: unlisted,
         }
     }
 
@@ -299,7 +308,12 @@ impl Key {
             Some(Deletion::At(at)) => Some(at),
             Some(Deletion::AfterReplicas { .. }) | None => None,
         };
-        let expiry = self.held.values().filter(|held| held.sealed.is_some());
+        let unlisted = self.imports.values().flat_map(|it| &it.unlisted);
+        let expiry = self
+            .held
+            .values()
+            .chain(unlisted)
+            .filter(|held| held.sealed.is_some());
         deletion
             .into_iter()
             .chain(self.creating_until)
@@ -307,31 +321,13 @@ impl Key {
             .min()
     }
 
-    /// When the leader has to begin a rotation or to end one.
-    pub fn rotation_due(&self, here: &RegionName) -> Option<Timestamp> {
-        match self.shared.rotation {
-            Some(_) => self.rotation_ends(),
-            None => self.automatic_rotation_due(here),
-        }
-    }
-
-    /// When the rotation under way ends, if it waits for nothing but time.
-    pub fn rotation_ends(&self) -> Option<Timestamp> {
-        let rotation = self.shared.rotation.as_ref();
-        let rotation = rotation.filter(|_| self.is_primary())?;
-        let prepared = self.shared.unprepared(self.reports()).next().is_none();
-        (prepared || rotation.material.is_none()).then_some(rotation.ends)
-    }
-
-    /// When an automatic rotation is due: only at an enabled primary that is
-    /// not in the middle of something else.
-    pub fn automatic_rotation_due(&self, here: &RegionName) -> Option<Timestamp> {
-        let automatic = self.shared.automatic?;
-        let ready = self.is_primary()
-            && self.shared.rotation.is_none()
-            && self.shared.origin == Origin::AwsKms
-            && self.state(here) == KeyState::Enabled;
-        ready.then_some(automatic.next)
+    pub(crate) fn has_v5_fields(&self) -> bool {
+        let mut reports = self.reports().values().chain(self.report.as_deref());
+        self.shared.has_v5_fields()
+            || !self.imports.is_empty()
+            || self.has_lost_policy
+            || !self.unlisted_replicas.is_empty()
+            || reports.any(ReplicaReport::has_v5_fields)
     }
 }
 

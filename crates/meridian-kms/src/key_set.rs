@@ -11,6 +11,7 @@ mod material;
 mod public_key;
 mod report;
 mod reunion;
+mod rotation_blocker;
 mod version;
 
 use meridian_crypto::{KeySpec, MaterialId};
@@ -24,7 +25,8 @@ pub use key_state::KeyState;
 pub use key_usage::{KeyUsage, SYMMETRIC_DEFAULT};
 pub use material::{Held, MaterialState, RegisteredMaterial, Rotation, RotationType};
 pub use public_key::PublicKey;
-pub use report::{Gone, ReplicaAttributes, ReplicaReport, ReportedState};
+pub use report::{Gone, ImportId, PolicyDigest, ReplicaAttributes, ReplicaReport, ReportedState};
+pub use rotation_blocker::RotationBlocker;
 pub use version::Version;
 
 /// Rotations on demand that a set may ever accept (AWS resource quota).
@@ -96,6 +98,21 @@ pub struct RotationInProgress {
     /// The replicas at acceptance, by membership: who joins later does not
     /// count, who is deleted counts no more.
     pub members: VecMap<RegionName, Version>,
+    /// When the primary chose the material, without clock advances. Only a multi-Region key with
+    /// imported material has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepted_at: Option<Timestamp>,
+}
+
+impl RotationInProgress {
+    /// Whether a member has to import the material before the rotation can end. As on AWS, one that
+    /// loses it during the rotation does not.
+    pub(crate) fn needs_import(&self, report: &ReplicaReport) -> bool {
+        // fidelity: assumed, a rotation waits for a replica that lost the material before it began.
+        let is_member = self.members.get(&report.region) == Some(&report.joined);
+        let lacks = self.material.is_some_and(|id| !report.held.contains(&id));
+        is_member && lacks && self.accepted_at.is_some() && report.lost_at <= self.accepted_at
+    }
 }
 
 /// The primary role on its way to another region.
@@ -136,6 +153,12 @@ pub struct SharedProperties {
     pub rotation: Option<Box<RotationInProgress>>,
     /// The hand-over under way, if any.
     pub hand_over: Option<Box<HandOver>>,
+    /// Imports whose bytes the replicas have to destroy: see `key/pending_imports.rs`.
+    #[serde(default, skip_serializing_if = "VecSet::is_empty")]
+    pub deleted_imports: VecSet<ImportId>,
+    /// The key policy of each region, if there are replicas: see `key/policy_recovery.rs`.
+    #[serde(default, skip_serializing_if = "VecMap::is_empty")]
+    pub policies: VecMap<RegionName, PolicyDigest>,
 }
 
 impl SharedProperties {
@@ -158,7 +181,17 @@ impl SharedProperties {
             on_demand_rotations: 0,
             rotation: None,
             hand_over: None,
+            deleted_imports: VecSet::new(),
+            policies: VecMap::new(),
         }
+    }
+
+    pub(crate) fn has_v5_fields(&self) -> bool {
+        let mut reports = self.hand_over.iter().flat_map(|it| it.reports.values());
+        !self.policies.is_empty()
+            || !self.deleted_imports.is_empty()
+            || self.rotation.iter().any(|it| it.accepted_at.is_some())
+            || reports.any(ReplicaReport::has_v5_fields)
     }
 
     /// The same set for keys of another spec and usage.
@@ -241,6 +274,7 @@ impl SharedProperties {
             .retain(|material| material.state.is_permanent());
         if let Some(rotation) = &mut self.rotation {
             rotation.material = None;
+            rotation.accepted_at = None;
         }
     }
 
@@ -260,6 +294,7 @@ impl SharedProperties {
             kind,
             accepted: self.next_version(),
             members: self.replicas.clone(),
+            accepted_at: None,
         }));
     }
 
@@ -294,7 +329,9 @@ impl SharedProperties {
             rotation.members.iter().filter_map(move |(region, joined)| {
                 let member = self.replicas.get(region) == Some(joined);
                 let prepared = reports.get(region).is_some_and(|report| {
-                    report.joined == *joined && report.applied >= rotation.accepted
+                    report.joined == *joined
+                        && report.applied >= rotation.accepted
+                        && !rotation.needs_import(report)
                 });
                 (member && !prepared).then_some(region)
             })
@@ -302,7 +339,7 @@ impl SharedProperties {
     }
 
     /// Which replicas have not reported holding a material since it was
-    /// registered. A report from before speaks of bytes that the replica
+    /// registered. A report from before may speak of bytes that the replica
     /// destroys as soon as it hears that they were taken out of the set.
     pub fn lacking<'a>(
         &'a self,
@@ -330,7 +367,7 @@ impl SharedProperties {
         reports: &VecMap<RegionName, ReplicaReport>,
         held_here: &VecSet<MaterialId>,
     ) {
-        // What a region loses of a material that is being rotated to changes nothing.
+        // `Key::check_rotation_material` decides about the material of a running rotation.
         let accepted = self
             .rotation
             .as_ref()
@@ -345,21 +382,25 @@ impl SharedProperties {
         // the live service; with replicas R1 asks for the bytes everywhere.
         let complete = self.replicas.is_empty()
             || (held_here.contains(&pending) && self.lacking(&pending, reports).next().is_none());
-        let state = if complete {
-            MaterialState::PendingRotation
-        } else {
-            MaterialState::PendingMultiRegionImportAndRotation
-        };
-        for material in &mut self.materials {
-            if material.id == pending {
-                material.state = state;
-            }
-        }
+        self.set_pending_state(complete);
         let accepted = self.next_version();
         if let Some(rotation) = self.rotation.as_mut().filter(|_| complete) {
             rotation.material = Some(pending);
             rotation.accepted = accepted;
             rotation.members = self.replicas.clone();
+        }
+    }
+
+    pub(crate) fn set_pending_state(&mut self, is_imported_everywhere: bool) {
+        for material in self
+            .materials
+            .iter_mut()
+            .filter(|it| !it.state.is_permanent())
+        {
+            material.state = match is_imported_everywhere {
+                true => MaterialState::PendingRotation,
+                false => MaterialState::PendingMultiRegionImportAndRotation,
+            };
         }
     }
 }

@@ -47,6 +47,7 @@ mod reason;
 mod region;
 mod replication;
 mod request;
+mod rules;
 mod time;
 mod vec_map;
 
@@ -57,9 +58,10 @@ pub use audit::trace::event_id;
 pub use encoding::{FORMAT, FormatError};
 pub use entry::{Change, CommitResult, Entry};
 pub use error::{ErrorCode, KmsError, shortened};
-pub use key::{Grant, Key, Party, Role};
+pub use key::{Deletion, Grant, Key, Party, Role};
 pub use key_set::{
-    KeyState, KeyUsage, MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, SYMMETRIC_DEFAULT, Version,
+    KeyState, KeyUsage, MaterialState, ON_DEMAND_ROTATIONS_MAX, Origin, RotationBlocker,
+    SYMMETRIC_DEFAULT, Version,
 };
 pub use key_store::{StoreId, StoreRef};
 pub use ops::RequestChange;
@@ -83,5 +85,6 @@ pub use request::{
     PlanEffects, PreflightAnswer, PreflightQuestion, ProxyAnswer, ProxyExchange, ProxyQuestion,
     Request, Response, Wrapping,
 };
+pub use rules::Rules;
 pub use time::Timestamp;
 pub use vec_map::{VecMap, VecSet};

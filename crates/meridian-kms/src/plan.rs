@@ -77,7 +77,8 @@ impl Region {
     ) -> Vec<Change> {
         let planned = self.rotations_due(now).filter_map(|key| {
             if key.rotation_ends().is_some() {
-                return (!is_held_back(&key.key)).then_some(Change::RotationEnds(key.key));
+                let waits = self.unverified_members(key).next().is_some() || is_held_back(&key.key);
+                return (!waits).then_some(Change::RotationEnds(key.key));
             }
             automatic_rotation::plan(key, self.name(), vault, entropy)
                 .map(Change::AutomaticRotation)

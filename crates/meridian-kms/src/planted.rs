@@ -16,6 +16,8 @@ pub enum Bug {
     OlderFactWins,
     /// The successor goes on in the old primary's epoch (R4).
     EpochKept,
+    /// A replica destroys its import when it hears that the same bytes were registered again (R5).
+    LaterImportDeleted,
     /// Imported material travels like generated one (R6).
     ImportedMaterialSent,
     /// A replica does not tell what bytes it holds (R7).

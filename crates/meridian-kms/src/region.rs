@@ -21,6 +21,7 @@ mod migration;
 mod older_view;
 mod peer;
 mod records;
+mod rotation_blockers;
 pub mod rotation_end;
 mod seeded;
 mod shared_policies;
@@ -33,6 +34,7 @@ use crate::key::{Alias, Deletion, Key, Role};
 use crate::key_set::{Gone, ReplicaReport, ReportedState};
 use crate::key_store::stores::KeyStores;
 use crate::key_store::{CustomKeyStore, StoreRef};
+use crate::rules::Rules;
 use crate::time::Timestamp;
 use crate::vec_map::VecMap;
 
@@ -68,6 +70,8 @@ pub struct Region {
     seeded: Seeded,
     deadlines: imbl::OrdSet<(Timestamp, KeyRef)>,
     rotations_due: imbl::OrdSet<(Timestamp, KeyRef)>,
+    /// The default, except while an entry of an earlier release is applied.
+    rules: Rules,
 }
 
 impl Region {
@@ -90,7 +94,20 @@ impl Region {
             seeded: Seeded::default(),
             deadlines: Default::default(),
             rotations_due: Default::default(),
+            rules: Rules::default(),
         }
+    }
+
+    /// Runs `work` by the rules of a release.
+    pub fn with_rules<T>(&mut self, rules: Rules, work: impl FnOnce(&mut Region) -> T) -> T {
+        let outer = std::mem::replace(&mut self.rules, rules);
+        let result = work(self);
+        self.rules = outer;
+        result
+    }
+
+    pub(crate) fn rules(&self) -> Rules {
+        self.rules
     }
 
     pub fn name(&self) -> &RegionName {
@@ -105,6 +122,11 @@ impl Region {
     /// How far this region's time was moved forward, in milliseconds.
     pub fn clock_offset_ms(&self) -> i64 {
         self.clock_offset_ms
+    }
+
+    /// The committed time without clock advances, which can be compared between regions.
+    fn wall_time(&self) -> Timestamp {
+        self.now.plus_ms(self.clock_offset_ms.saturating_neg())
     }
 
     /// The time by which sessions expire, when the region's time is `now`.
@@ -161,6 +183,10 @@ impl Region {
         if self.peers.get(name) != Some(&peer) {
             Arc::make_mut(&mut self.peers).insert(name.clone(), peer);
         }
+    }
+
+    pub(crate) fn remove_peer(&mut self, name: &RegionName) -> Option<Peer> {
+        Arc::make_mut(&mut self.peers).remove(name)
     }
 
     /// A key by its reference.
@@ -251,8 +277,19 @@ impl Region {
     /// An operator moves the region's time forward; what was agreed on cannot be taken back.
     pub(crate) fn move_clock(&mut self, at: Timestamp, ms: i64) {
         let ms = ms.max(0);
-        self.clock_offset_ms = self.clock_offset_ms.saturating_add(ms);
-        self.advance_to(at.plus_ms(ms));
+        let (offset_ms, start, end) = (self.clock_offset_ms, self.now, at.plus_ms(ms));
+        // The wall time stands still while the deadlines on the way pass.
+        while let Some((due, _)) = self
+            .deadlines
+            .get_min()
+            .copied()
+            .filter(|(due, _)| *due <= end)
+        {
+            self.clock_offset_ms = offset_ms.saturating_add(due.max(start).0 - start.0);
+            self.advance_keys_to(due);
+        }
+        self.clock_offset_ms = offset_ms.saturating_add(ms);
+        self.advance_to(end);
     }
 
     pub(crate) fn move_clock_keeping_sessions(&mut self, at: Timestamp, ms: i64) {
@@ -268,9 +305,18 @@ impl Region {
         if before.as_ref().is_none_or(|it| it.policy != key.policy) {
             self.share_policy(&mut key);
         }
+        // Until a restored region has heard everyone, it may yet learn of another primary.
+        if !key.unlisted_replicas.is_empty() && self.awaited().next().is_none() {
+            key.settle_unlisted_replicas();
+        }
         match &key.role {
             Role::Primary { reports, .. } => {
                 key.shared.settle(reports, &key.held_ids());
+                if self.rules >= Rules::V5 && key.is_primary() {
+                    key.delete_unlisted_imports();
+                    key.check_rotation_material(self.wall_time());
+                    key.share_policy_digests();
+                }
                 if let Some(Deletion::AfterReplicas { window_days }) = key.deletion
                     && key.shared.replicas.is_empty()
                 {
@@ -289,7 +335,12 @@ impl Region {
                 }
             }
             Role::Replica { joined } => {
-                let report = key.report_now(&self.name, *joined);
+                let mut report = key.report_now(&self.name, *joined);
+                if self.rules >= Rules::V5 {
+                    report.lost_at =
+                        key.pending_material_lost_at(before.as_deref(), self.wall_time());
+                    report.policy = key.policy_digest();
+                }
                 if key.report.as_deref() != Some(&report) {
                     key.report = Some(Box::new(self.next_report(report)));
                     self.mark(&key.shared.primary, key.key, FactKind::Report);
@@ -330,19 +381,27 @@ impl Region {
         let mut report = self.next_report(key.report_now(&self.name, joined));
         report.state = ReportedState::Gone;
         report.held.clear();
+        report.imports.clear();
+        report.primary = (self.rules >= Rules::V5).then(|| key.shared.primary.clone());
         self.gone.insert(*reference, Gone { joined, report });
         if matches!(key.role, Role::Replica { .. }) {
             self.mark(&key.shared.primary, *reference, FactKind::Report);
+        }
+        if self.rules >= Rules::V5 {
+            self.tell_restored_peers(*reference);
         }
     }
 
     /// A report is newer than the one before it, and than all of an earlier incarnation.
     fn next_report(&self, report: ReplicaReport) -> ReplicaReport {
-        let first = self.position().incarnation << 32;
         ReplicaReport {
-            sequence: report.sequence.max(first) + 1,
+            sequence: self.sequence_after(report.sequence),
             ..report
         }
+    }
+
+    pub(crate) fn sequence_after(&self, sequence: u64) -> u64 {
+        sequence.max(self.position().incarnation << 32) + 1
     }
 
     /// A fact about a key is due to a peer.

@@ -194,11 +194,7 @@ impl Group {
 
     /// An entry with a node's clock.
     pub fn entry(&self, node: usize, now_ms: i64, change: Change) -> Entry {
-        Entry {
-            at: self.clock(node, now_ms),
-            leader: self.term,
-            change,
-        }
+        Entry::new(self.clock(node, now_ms), self.term, change)
     }
 
     /// Goes back to the log as it was at this length.

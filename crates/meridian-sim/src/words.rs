@@ -27,6 +27,7 @@ pub(crate) fn of_change(change: &Change) -> String {
         Change::RotationEnds(key) => format!("the rotation of {key} ends"),
         Change::Account { id, .. } => format!("IAM changes account {id}"),
         Change::Seeded(_) => "a step of seeding".to_owned(),
+        Change::PeerRemoved(peer) => format!("{peer} is no longer awaited"),
         Change::TellAccounts(peer) => format!("all accounts are queued for {peer}"),
     }
 }

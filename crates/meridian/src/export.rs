@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use meridian_proto::v1::{KeySetMaterial, KeySetMember, KeySetState};
+use meridian_proto::v1::{KeySetMaterial, KeySetMember, KeySetState, RotationBlocker};
 use prost_types::Timestamp;
 use serde_json::{Value, json};
 
@@ -42,6 +42,16 @@ pub fn key_set_state(state: &KeySetState) -> Value {
         })),
         "handing_over_to": state.handing_over_to,
         "next_rotation_waits_for": state.next_rotation_waits_for,
+    })
+}
+
+pub fn rotation_blocker(blocker: &RotationBlocker) -> Value {
+    json!({
+        "reason": blocker.reason,
+        "sentence": blocker.sentence,
+        "regions": blocker.regions,
+        "operation": blocker.operation,
+        "key_material_id": blocker.key_material_id,
     })
 }
 

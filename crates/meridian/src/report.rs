@@ -1,16 +1,17 @@
 //! A key set on the terminal: regions, materials by region, and what the next
 //! rotation waits for.
 
-use meridian_analysis::key::KeyStatus;
+use meridian_analysis::key::{KeyStatus, WatchedStatus};
 use meridian_client::key_set::{
-    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, PENDING_ROTATION, material, rotating_to, short,
+    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, material, pending, short,
 };
 use meridian_client::locate::Located;
+use meridian_kms::RotationBlocker;
 use meridian_proto::v1::KeySetState;
 use serde_json::{Value, json};
 
 use crate::console::Console;
-use crate::export::{key_set_state, minute};
+use crate::export::{key_set_state, minute, rotation_blocker};
 use crate::table::Table;
 
 /// Prints what the regions of the key told.
@@ -44,12 +45,14 @@ pub fn print_text(console: Console, key: &Located, set: &KeySet, aliases: Option
 /// The same for programs: every region's whole state.
 pub fn document(key: &Located, set: &KeySet) -> Value {
     let names = key.region_names();
+    let watched = watched(key, set);
     json!({
         "key_id": key.key_id,
         "origin": key.origin,
         "multi_region": key.multi_region,
         "primary_region": names[0],
-        "status": status(key, set),
+        "status": watched.status,
+        "rotation_blockers": watched.blockers.iter().map(rotation_blocker).collect::<Vec<_>>(),
         "regions": names.iter().filter_map(|name| set.at(name)).map(key_set_state).collect::<Vec<_>>(),
         "silent_regions": names.iter().filter(|name| set.at(name).is_none()).collect::<Vec<_>>(),
     })
@@ -133,14 +136,30 @@ fn cell(seen: &KeySetState, id: &str, state: &str) -> String {
 
 /// What the key waits for and why.
 pub fn status(key: &Located, set: &KeySet) -> KeyStatus {
+    watched(key, set).status
+}
+
+fn watched(key: &Located, set: &KeySet) -> WatchedStatus {
     set.status(&key.region_names(), key.origin == "EXTERNAL")
 }
 
 /// The sentences of the status, and then the next step of a rotation.
 pub fn waits_for(key: &Located, set: &KeySet) -> Vec<String> {
-    let mut lines = status(key, set).sentences;
-    lines.extend(set.at(key.primary().name()).and_then(next_rotation));
-    lines
+    let WatchedStatus {
+        mut sentences,
+        blockers,
+        ..
+    } = watched(key, set);
+    let only_lags = blockers
+        .iter()
+        .all(|it| it.reason == RotationBlocker::REPLICATION);
+    if let Some(primary) = set.at(key.primary().name())
+        && (blockers.is_empty()
+            || only_lags && pending(primary).is_some() && primary.rotation_blockers.is_empty())
+    {
+        sentences.push(unblocked(primary, unchecked_faults(set)));
+    }
+    sentences
 }
 
 /// How to end a fault that keeps a region of the key from the others.
@@ -170,36 +189,36 @@ pub fn how_to_import(key: &Located, set: &KeySet, name: &str) -> Option<String> 
     })
 }
 
-/// Nothing while imports are pending: there the primary does not know the whole story.
-fn next_rotation(primary: &KeySetState) -> Option<String> {
-    let pending = |state: &str| {
-        primary
-            .materials
-            .iter()
-            .find(|it| it.key_material_state == state)
-    };
-    let reasons = primary.next_rotation_waits_for.join(", and ");
-    Some(match (&primary.rotation, pending(PENDING_ROTATION)) {
-        _ if pending(PENDING_IMPORT_AND_ROTATION).is_some() => return None,
-        (Some(it), _) if primary.next_rotation_waits_for.is_empty() => {
-            format!("The rotation to {} is in progress.", rotating_to(it))
-        }
-        (Some(it), _) => format!("The rotation to {} waits for {reasons}.", rotating_to(it)),
-        (None, Some(ready)) if primary.next_rotation_waits_for.is_empty() => {
-            let id = short(&ready.key_material_id);
-            format!("`meridian key rotate {}` rotates to {id}.", primary.key_id)
-        }
-        (None, _) if primary.next_rotation_waits_for.is_empty() => {
-            "Nothing blocks the next rotation.".to_owned()
-        }
-        (None, _) => format!("The next rotation waits for {reasons}."),
-    })
+/// The faults whose effect on a rotation the status does not know.
+fn unchecked_faults(set: &KeySet) -> Option<&'static str> {
+    if !set.knows_faults {
+        return Some("Injected faults");
+    }
+    let on_nodes = set.faults.iter().filter(|it| it.is_on_single_nodes());
+    let mut regions = on_nodes.filter_map(|it| it.region());
+    regions
+        .any(|it| set.at(it).is_some())
+        .then_some("The active faults on single nodes")
+}
+
+fn unblocked(primary: &KeySetState, unchecked: Option<&str>) -> String {
+    match (pending(primary), unchecked) {
+        (_, Some(faults)) => format!(
+            "No region reports anything that blocks the next rotation. {faults} were not checked."
+        ),
+        (Some(ready), None) => format!(
+            "`meridian key rotate {}` rotates to {}.",
+            primary.key_id,
+            short(&ready.key_material_id)
+        ),
+        (None, None) => "Nothing blocks the next rotation.".to_owned(),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use meridian_client::key_set::CURRENT;
+    use meridian_client::key_set::{CURRENT, PENDING_ROTATION};
     use meridian_client::test_support::state;
 
     fn names() -> Vec<String> {
@@ -266,12 +285,11 @@ mod tests {
     }
 
     #[test]
-    fn the_reasons_of_the_primary_are_listed() {
-        let mut primary = state(&[("m1", CURRENT, true)]);
-        primary.next_rotation_waits_for = vec!["new key material".into()];
-        assert_eq!(
-            next_rotation(&primary).as_deref(),
-            Some("The next rotation waits for new key material.")
+    fn nothing_is_claimed_about_faults_that_the_cluster_did_not_list() {
+        let primary = state(&[("m1", CURRENT, true)]);
+        assert!(
+            unblocked(&primary, unchecked_faults(&KeySet::default()))
+                .ends_with("faults were not checked.")
         );
     }
 
@@ -280,8 +298,8 @@ mod tests {
         let mut primary = state(&[("m1", CURRENT, true), ("m2", PENDING_ROTATION, true)]);
         primary.key_id = "mrk-1".into();
         assert_eq!(
-            next_rotation(&primary).as_deref(),
-            Some("`meridian key rotate mrk-1` rotates to m2.")
+            unblocked(&primary, None),
+            "`meridian key rotate mrk-1` rotates to m2."
         );
     }
 }

@@ -73,7 +73,7 @@ const PROOFS: [(&str, &str, &str); 23] = [
     (
         "log segment",
         "crates/meridian-raft/src/engine/disk/tests.rs",
-        "a_log_has_the_bytes_of_version_4",
+        "a_log_has_the_bytes_of_version_5",
     ),
     (
         "history",

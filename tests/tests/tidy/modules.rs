@@ -12,6 +12,7 @@ const KMS: &[&str] = &[
     "error",
     "principal_arn",
     "encoding",
+    "rules",
     "planted",
     "identity",
     "key_set",

@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meridian_chaos::{Fault, brief_words, place_of, words};
+use meridian_chaos::{At, Fault, brief_words, place_of, words};
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, RegionName};
 use meridian_proto::proto_json::from_json;
 use meridian_proto::v1;
 use serde::Serialize;
 
-use super::{Action, KeyByRegion, KeyChange, KeyStatus, Level, actions, changes, key_status};
+use super::{Action, KeyByRegion, KeyChange, KeyStatus, actions, changes, key_status};
 
 /// An event with its annotations as additional members.
 #[derive(Clone, Debug, Serialize)]
@@ -132,10 +132,16 @@ impl Annotator {
     fn replace_fault(&mut self, id: &str, fault: Option<v1::Fault>) {
         self.faults.retain(|it| it.id != id);
         let fault = fault.and_then(|it| Fault::from_proto(it, id.to_owned(), 0).ok());
+        // A key with the default status gets another only if the fault separates its regions.
+        if fault
+            .as_ref()
+            .is_some_and(|it| !matches!(it.at, At::Calls(_) | At::Node(_)))
+        {
+            let replicated = self.keys.iter().filter(|(_, it)| it.len() > 1);
+            self.stale_statuses.extend(replicated.map(|(key, _)| *key));
+        }
         self.faults.extend(fault);
-        // A fault only explains why a key waits.
-        let waiting = self.statuses.iter().filter(|(_, it)| it.level != Level::Ok);
-        self.stale_statuses.extend(waiting.map(|(key, _)| *key));
+        self.stale_statuses.extend(self.statuses.keys());
     }
 
     /// The cluster has one more region.

@@ -7,6 +7,7 @@ mod changes;
 mod differences;
 mod failover;
 mod status;
+mod watched;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,6 +22,7 @@ pub use changes::{KeyChange, changes};
 pub use differences::{Difference, differences};
 pub use failover::{RegionAccess, failover_risks};
 pub use status::{KeyStatus, Level, key_status};
+pub use watched::{WatchedStatus, is_restoring, snapshot, watched_status};
 
 /// One key in every region that has it.
 pub type KeyByRegion = BTreeMap<RegionName, Arc<KeySnapshot>>;

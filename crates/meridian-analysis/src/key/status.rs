@@ -1,16 +1,18 @@
 //! What a key waits for and why, in sentences. This needs the key in all its regions: the primary
 //! alone cannot tell a replica that lacks material from one whose message has not arrived.
 
+mod rotation;
+
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use meridian_chaos::{Fault, ReplicationDelay, ReplicationMessage as Message};
 use meridian_judge::key_snapshot::{KeySnapshot, MaterialSnapshot};
-use meridian_kms::{KeyState, MaterialState, RegionName};
+use meridian_kms::{KeyState, RegionName, RotationBlocker};
 use meridian_proto::v1::stretch::Phase;
 use serde::Serialize;
 
-use super::{KeyByRegion, holds, list, pending_material, primary, short};
+use super::{KeyByRegion, list, primary, short};
 
 /// How a key is doing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -40,12 +42,29 @@ pub struct KeyStatus {
 /// The status of a key under the active `faults`. The `silent` regions do not answer, so they may
 /// have the key although `key` has no entry for them.
 pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fault]) -> KeyStatus {
+    status_and_blockers(key, silent, faults).0
+}
+
+/// The status, and what blocks a rotation that the primary's region cannot see by itself.
+pub(super) fn status_and_blockers(
+    key: &KeyByRegion,
+    silent: &BTreeSet<RegionName>,
+    faults: &[Fault],
+) -> (KeyStatus, Vec<RotationBlocker>) {
     let primaries = key.iter().filter(|(_, it)| it.is_primary());
     let primaries: Vec<&RegionName> = primaries.map(|(region, _)| region).collect();
-    let only = |level: Level, sentence: String| KeyStatus {
-        level,
-        sentences: vec![sentence],
-        undelivered: Vec::new(),
+    let only = |level: Level, sentence: String| {
+        let status = KeyStatus {
+            level,
+            sentences: vec![sentence],
+            undelivered: Vec::new(),
+        };
+        let homes: BTreeSet<_> = key.values().map(|it| it.primary.clone()).collect();
+        let blockers = homes.into_iter().map(|it| match silent.contains(&it) {
+            true => RotationBlocker::Unreachable(it),
+            false => RotationBlocker::Replication(it),
+        });
+        (status, blockers.collect())
     };
     if primaries.len() > 1 {
         let sentence = format!("{} each claim to be the primary region.", list(&primaries));
@@ -53,7 +72,7 @@ pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fa
     }
     let Some((home, primary)) = primary(key) else {
         return match key.values().next().map(|it| &it.primary) {
-            None => KeyStatus::default(),
+            None => Default::default(),
             Some(home) if silent.contains(home) => only(
                 Level::Problem,
                 format!("The primary region {home} is unreachable."),
@@ -69,15 +88,17 @@ pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fa
         primary,
         sentences: Vec::new(),
         undelivered: Vec::new(),
+        blockers: Vec::new(),
     };
     findings.unusable_regions();
     findings.rotation();
     findings.late_replicas();
     if let Some(to) = &primary.handing_over_to {
-        findings.say(
-            Level::Waiting,
-            format!("{to} is about to become the primary region."),
-        );
+        let blocker = match to == home {
+            true => RotationBlocker::Restoring(home.clone(), Vec::new()),
+            false => RotationBlocker::PrimaryMoving(to.clone()),
+        };
+        findings.say(Level::Waiting, blocker.to_string());
     }
     if primary.external && primary.materials.is_empty() {
         findings.say(Level::Ok, "The key has no key material yet.".into());
@@ -85,14 +106,16 @@ pub fn key_status(key: &KeyByRegion, silent: &BTreeSet<RegionName>, faults: &[Fa
     let Findings {
         mut sentences,
         undelivered,
+        blockers,
         ..
     } = findings;
     sentences.sort_by_key(|(level, _)| Reverse(*level));
-    KeyStatus {
+    let status = KeyStatus {
         level: sentences.first().map_or(Level::Ok, |(level, _)| *level),
         sentences: sentences.into_iter().map(|(_, it)| it).collect(),
         undelivered,
-    }
+    };
+    (status, blockers)
 }
 
 /// The sentences of the status about regions that cannot use the key, or that block its rotation.
@@ -108,6 +131,7 @@ pub(super) fn obstacles(key: &KeyByRegion) -> Vec<String> {
         primary,
         sentences: Vec::new(),
         undelivered: Vec::new(),
+        blockers: Vec::new(),
     };
     findings.unusable_regions();
     findings.rotation();
@@ -115,6 +139,11 @@ pub(super) fn obstacles(key: &KeyByRegion) -> Vec<String> {
     sentences
         .filter_map(|(level, it)| (level > Level::Ok).then_some(it))
         .collect()
+}
+
+fn was_added_during_rotation(key: &KeySnapshot, region: &RegionName) -> bool {
+    let rotation = key.rotation.as_ref();
+    rotation.is_some_and(|(_, members)| members.get(region) != key.replicas.get(region))
 }
 
 struct Findings<'a> {
@@ -126,11 +155,17 @@ struct Findings<'a> {
     primary: &'a KeySnapshot,
     sentences: Vec<(Level, String)>,
     undelivered: Vec<[RegionName; 2]>,
+    blockers: Vec<RotationBlocker>,
 }
 
 impl Findings<'_> {
     fn say(&mut self, level: Level, sentence: String) {
         self.sentences.push((level, sentence));
+    }
+
+    fn key_names(&self) -> Vec<String> {
+        let aliases = self.key.values().flat_map(|it| it.aliases.clone());
+        aliases.chain([self.primary.key.id.to_string()]).collect()
     }
 
     /// What blocks a message, or else what delays it.
@@ -139,8 +174,7 @@ impl Findings<'_> {
         (from, to): (&RegionName, &RegionName),
         message: Message,
     ) -> Option<ReplicationDelay> {
-        let mut names = self.primary.aliases.clone();
-        names.push(self.primary.key.id.to_string());
+        let names = self.key_names();
         let (faults, route) = (self.faults.iter(), (from.as_str(), to.as_str()));
         let delays = faults.filter_map(|it| it.replication_delay(&names, route, message));
         delays.min_by_key(|it| !it.blocks)
@@ -149,6 +183,13 @@ impl Findings<'_> {
     /// Ends `start` with the reason why a message has not arrived.
     fn not_heard(&mut self, start: String, route: (&RegionName, &RegionName), message: Message) {
         self.undelivered.push([route.0.clone(), route.1.clone()]);
+        let replica = if route.0 == self.home {
+            route.1
+        } else {
+            route.0
+        };
+        self.blockers
+            .push(RotationBlocker::Replication(replica.clone()));
         match self.delay(route, message) {
             Some(cause) => {
                 let level = if cause.blocks {
@@ -174,6 +215,12 @@ impl Findings<'_> {
             let missing = here.materials.iter().filter(is_missing);
             match here.state {
                 KeyState::Enabled | KeyState::Updating => {}
+                KeyState::Creating if was_added_during_rotation(here, region) => {
+                    self.say(
+                        Level::Waiting,
+                        RotationBlocker::AddedDuringRotation(region.clone()).to_string(),
+                    );
+                }
                 KeyState::Creating => {
                     self.say(
                         Level::Waiting,
@@ -199,67 +246,6 @@ impl Findings<'_> {
                 // Its owner has turned it off everywhere.
                 _ => {}
             }
-        }
-    }
-
-    fn rotation(&mut self) {
-        let (key, home, primary) = (self.key, self.home, self.primary);
-        let pending = pending_material(primary);
-        let is_ready = pending.is_some_and(|it| it.state == MaterialState::PendingRotation);
-        if let Some((_, members)) = &primary.rotation {
-            self.say(Level::Waiting, "A rotation is in progress.".into());
-            // A snapshot does not say which replicas have confirmed, only which have heard.
-            let has_heard = |it: &&RegionName| key.get(*it).is_some_and(|it| it.rotation.is_some());
-            for region in members.keys().filter(has_heard) {
-                let cause = self.delay((region, home), Message::Report);
-                if let Some(cause) = cause.filter(|it| it.blocks && region != home) {
-                    let start = format!("The primary {home} needs a confirmation from {region}");
-                    self.say(Level::Waiting, format!("{start}, and {}.", cause.text));
-                }
-            }
-        } else if is_ready {
-            let sentence = "The new key material is ready for RotateKeyOnDemand.";
-            self.say(Level::Ok, sentence.into());
-        }
-        if let Some(pending) = pending.filter(|_| !is_ready && primary.external) {
-            self.imports(pending);
-        }
-    }
-
-    /// The regions whose import of the pending material the primary does not know of.
-    fn imports(&mut self, pending: &MaterialSnapshot) {
-        let (home, primary) = (self.home, self.primary);
-        let mut lacking = Vec::new();
-        for region in std::iter::once(home).chain(primary.replicas.keys()) {
-            let is_reported = primary
-                .reported
-                .get(region)
-                .is_some_and(|it| it.contains(&pending.id));
-            if self.is_unknown(region) {
-                if !is_reported {
-                    let sentence =
-                        format!("The next rotation waits for {region}, which is unreachable.");
-                    self.say(Level::Problem, sentence);
-                }
-            } else if !self
-                .key
-                .get(region)
-                .is_some_and(|it| holds(it, &pending.id))
-            {
-                lacking.push(region);
-            } else if !is_reported && region != home {
-                let start = format!(
-                    "{region} has imported the new key material, but its confirmation has not reached the primary {home}"
-                );
-                self.not_heard(start, (region, home), Message::Imported(pending.id));
-            }
-        }
-        if !lacking.is_empty() {
-            let start = format!("The next rotation waits for {}", list(&lacking));
-            self.say(
-                Level::Waiting,
-                format!("{start} to import the new key material."),
-            );
         }
     }
 

@@ -146,6 +146,29 @@ fn a_pending_import_is_no_problem_unless_a_fault_blocks_it() {
 }
 
 #[test]
+fn new_material_is_ready_only_if_a_rotation_would_complete() {
+    let mut us = second("PENDING_ROTATION", true);
+    us["reported"] = json!({EU: [id(1), id(2)]});
+    let (ready, lost) = (key(&us, &us), key(&us, &second("PENDING_ROTATION", false)));
+    let generated = key(&json!({"external": false}), &json!({"external": false}));
+    us["on_demand_rotations"] = 25.into();
+    for (key, faults, start) in [
+        (&ready, vec![], "The new key material is ready"),
+        (&ready, vec![cut()], "A rotation would wait for eu-west-1"),
+        (
+            &generated,
+            vec![cut()],
+            "A rotation would wait for eu-west-1",
+        ),
+        (&lost, vec![], "The next rotation waits for eu-west-1"),
+        (&key(&us, &us), vec![], "The key has used all of its 25"),
+    ] {
+        let (_, text) = status(key, &faults);
+        assert!(text.starts_with(start) && !text.contains(". "), "{text}");
+    }
+}
+
+#[test]
 fn a_silent_region_is_told_from_one_that_has_deleted_its_replica() {
     let mut key = key(&second(PENDING, true), &json!({}));
     key.remove(EU);

@@ -62,6 +62,7 @@ fn bend_key(bug: Bug, key: &mut Key, old: &Key, region: &Region) {
     let was_replica = matches!(old.role, Role::Replica { .. });
     match (bug, &key.role) {
         (Bug::CancelEnables, _) => key.enabled |= old.deletion.is_some() && key.deletion.is_none(),
+        (Bug::LaterImportDeleted, _) => key.imports.clear(),
         (Bug::PrimaryGoesFirst, _) => {
             if let Some(Deletion::AfterReplicas { window_days }) = key.deletion {
                 key.deletion = Some(Deletion::At(region.now().plus_days(window_days.into())));

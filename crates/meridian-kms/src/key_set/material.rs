@@ -87,7 +87,7 @@ pub struct RegisteredMaterial {
     /// State for the whole set.
     pub state: MaterialState,
     /// The version of the set that registered it. The same bytes, taken out and
-    /// imported again, are another registration: nobody holds them for it yet.
+    /// imported again, are another registration, for which earlier reports do not count.
     pub registered: Version,
     /// The public half of an asymmetric key.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -62,6 +62,7 @@ pub fn apply(
     let shows_id = key.shared.spec == KeySpec::SymmetricDefault;
     if let Some(id) = found {
         key.held.remove(&id);
+        key.imports.remove(&id);
         let pending = key.shared.pending().is_some_and(|pending| pending.id == id);
         if pending && key.is_primary() {
             key.shared.abandon_pending();

@@ -30,6 +30,7 @@ pub fn plan(
 pub fn apply(region: &mut Region, change: &Change) -> Result<EnableKeyResponse, KmsError> {
     let mut key = region.readmit(Operation::EnableKey, &change.key)?;
     let was_enabled = std::mem::replace(&mut key.enabled, true);
+    key.has_lost_policy = false;
     if !was_enabled && key.is_primary() {
         let now = region.now();
         if let Some(automatic) = &mut key.shared.automatic

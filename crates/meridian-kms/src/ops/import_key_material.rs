@@ -13,13 +13,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::arn::KeyRef;
 use crate::error::{ErrorCode, KmsError};
-use crate::key::Key;
-use crate::key_set::{Held, PublicKey};
+use crate::key::{Key, PendingImport};
+use crate::key_set::{Held, ImportId, PublicKey};
 use crate::ops::get_parameters_for_import::TOKEN_LIFE_MS;
 use crate::planted::{Bug, is_planted};
 use crate::reason::{ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::request::{Context, Naming, Operation, Planned, required};
+use crate::rules::Rules;
 use crate::time::{DAY_MS, Timestamp};
 
 const OPERATION: Operation = Operation::ImportKeyMaterial;
@@ -175,8 +176,16 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<ImportKeyMaterialRe
         .shared
         .permanent()
         .all(|material| key.sealed(&material.id).is_some());
-    if permanent && complete {
+    if permanent && complete && !key.has_lost_policy {
         key.enabled = true;
+    }
+    if !permanent && key.acts_as_replica() && region.rules() >= Rules::V5 {
+        let id = ImportId {
+            region: region.name().clone(),
+            sequence: region.sequence_after(key.report.as_ref().map_or(0, |it| it.sequence)),
+        };
+        key.imports
+            .insert(change.material, PendingImport { id, unlisted: None });
     }
     let shows_id = key.shared.spec == KeySpec::SymmetricDefault;
     region.put(key);

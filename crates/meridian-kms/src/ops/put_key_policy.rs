@@ -45,6 +45,7 @@ pub fn plan(
 pub fn apply(region: &mut Region, change: &Change) -> Result<PutKeyPolicyResponse, KmsError> {
     let mut key = region.readmit(OPERATION, &change.key)?;
     key.policy = Some(change.policy.clone()).into();
+    key.has_lost_policy = false;
     region.put(key);
     Ok(PutKeyPolicyResponse {})
 }

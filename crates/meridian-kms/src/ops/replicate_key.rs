@@ -10,11 +10,12 @@ use crate::access::policy;
 use crate::arn::{KeyRef, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::key::{Key, Role, metadata, tag};
-use crate::key_set::ReplicaAttributes;
+use crate::key_set::{PolicyDigest, ReplicaAttributes};
 use crate::region::Region;
 use crate::request::{
     Context, Halt, Inquiry, Naming, Operation, Planned, PreflightQuestion, required,
 };
+use crate::rules::Rules;
 
 const OPERATION: Operation = Operation::ReplicateKey;
 
@@ -80,6 +81,11 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<ReplicateKeyRespons
     }
     let attributes = &change.attributes;
     let policy = attributes.policy.as_deref();
+    if region.rules() >= Rules::V5 {
+        key.shared
+            .policies
+            .insert(change.region.clone(), PolicyDigest::of(policy));
+    }
     let metadata =
         metadata::of_new_replica(&key, &change.region, region.now(), &attributes.description);
     let response = ReplicateKeyResponse {

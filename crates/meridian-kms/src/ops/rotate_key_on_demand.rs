@@ -3,7 +3,7 @@
 //!
 //! Answered when the rotation is accepted. It runs for a while, and longer if a
 //! member has not prepared (R1); until it ends the old material encrypts. Asking
-//! again while it runs succeeds and changes nothing.
+//! again while it runs succeeds and changes nothing, unless it lacks its material.
 
 use meridian_crypto::{MaterialId, Sealed, Vault};
 use meridian_proto::v1::{RotateKeyOnDemandRequest, RotateKeyOnDemandResponse};
@@ -18,12 +18,10 @@ use crate::reason::{Reason, ReasonDetail, ReasonKind};
 use crate::region::Region;
 use crate::region::automatic_rotation::{associate, generate};
 use crate::request::{Context, Operation, Planned};
+use crate::rules::Rules;
 use crate::time::Timestamp;
 
 const OPERATION: Operation = Operation::RotateKeyOnDemand;
-
-/// An automatic rotation this close is not overtaken.
-const AUTOMATIC_SOON_MS: i64 = 20 * 60 * 1000;
 
 /// How long a rotation takes, in milliseconds, unless a fault has it take longer.
 /// AWS takes from 45 seconds to 7 minutes; this is enough to be seen by a client
@@ -87,17 +85,22 @@ pub fn apply(region: &mut Region, change: &Change) -> Result<RotateKeyOnDemandRe
 /// What the table of key states does not say.
 fn check(region: &Region, key: &Key, now: Timestamp) -> Result<(), KmsError> {
     let arn = key.key.arn(region.name());
-    let soon = key.shared.automatic;
-    let soon = soon.is_some_and(|automatic| automatic.next.0 - now.0 <= AUTOMATIC_SOON_MS);
-    match &key.shared.rotation {
-        Some(rotation) if rotation.kind == RotationType::OnDemand => return Ok(()),
+    let is_ready = key
+        .shared
+        .pending()
+        .is_some_and(|it| it.state == MaterialState::PendingRotation);
+    // fidelity: assumed, the errors about missing material also apply during a rotation.
+    let lacks_material = !is_ready && key.shared.origin == Origin::External;
+    match key.shared.rotation.as_ref().map(|it| it.kind) {
+        Some(RotationType::OnDemand) if lacks_material && region.rules() >= Rules::V5 => {}
+        Some(RotationType::OnDemand) => return Ok(()),
         Some(_) => return Err(conflict(&arn).with_detail(ReasonDetail::RotationPending(key.key))),
-        None if soon => return Err(conflict(&arn)),
+        None if key.rotates_automatically_soon(now) => return Err(conflict(&arn)),
         None => {}
     }
     if key.shared.origin == Origin::External {
         match key.shared.pending() {
-            Some(pending) if pending.state == MaterialState::PendingRotation => {}
+            Some(_) if is_ready => {}
             Some(pending) => {
                 let error = KmsError::invalid_state(
                     "Cannot perform key material rotation: Key material has not been imported \

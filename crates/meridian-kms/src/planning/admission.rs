@@ -138,7 +138,11 @@ impl Region {
             let admitted = state_table::admit(operation, state, arn);
             admitted.map_err(|error| error.with_reason(state_reason(key, state, here)))
         };
-        admit(state)?;
+        // A restored region may wait long for the others, and needs its lost material meanwhile.
+        let is_restoring = state == KeyState::Updating && key.has_given_up();
+        if !is_restoring || operation != Operation::GetParametersForImport {
+            admit(state)?;
+        }
         if state == KeyState::Updating {
             // The move of the role hides what lies under it.
             admit(key.state_by_material())?;

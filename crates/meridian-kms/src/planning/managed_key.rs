@@ -123,7 +123,7 @@ pub(crate) fn apply(region: &mut Region, change: &Change) {
     key.description = known.map(ManagedService::description).unwrap_or_default();
     let name = known.map_or(service.as_str(), |it| it.name);
     key.policy = Some(managed_key_policy::text(account, (service, name), &here)).into();
-    key.managed_for = Some(service.clone());
+    key.managed_for = Some(service.as_str().into());
     associate(&mut key, change.material, change.sealed.clone());
     let alias = alias_of(account, service);
     key.aliases.insert(alias.name.clone());

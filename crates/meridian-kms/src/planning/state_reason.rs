@@ -2,7 +2,7 @@
 
 use crate::arn::RegionName;
 use crate::key::Key;
-use crate::key_set::KeyState;
+use crate::key_set::{KeyState, RotationBlocker};
 use crate::reason::{Reason, ReasonDetail, ReasonKind};
 
 /// What keeps the key in this state, and what ends it.
@@ -11,7 +11,13 @@ pub(crate) fn state_reason(key: &Key, state: KeyState, region: &RegionName) -> R
         KeyState::PendingImport => {
             return missing_material(key, region).with_detail(ReasonDetail::PendingImport(key.key));
         }
+        KeyState::Creating if key.creating_until.is_none() => {
+            RotationBlocker::AddedDuringRotation(region.clone()).to_string()
+        }
         KeyState::Creating => format!("The replica key in {region} is still being created."),
+        KeyState::Disabled if key.has_lost_policy => {
+            RotationBlocker::PolicyLost(region.clone()).to_string()
+        }
         KeyState::Disabled => {
             format!("The key is disabled in {region}. EnableKey there enables it.")
         }
@@ -19,6 +25,9 @@ pub(crate) fn state_reason(key: &Key, state: KeyState, region: &RegionName) -> R
             "The key is scheduled for deletion in {region}. CancelKeyDeletion and then EnableKey \
              restore it."
         ),
+        KeyState::Updating if key.has_given_up() => {
+            RotationBlocker::Restoring(region.clone(), Vec::new()).to_string()
+        }
         KeyState::Updating => {
             "The primary region of the key is changing. Retry when the key is Enabled.".to_owned()
         }

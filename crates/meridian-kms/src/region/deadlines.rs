@@ -24,6 +24,13 @@ impl Region {
     /// Moves the committed time forward, never back, and carries out what
     /// falls due, each at its own time and in order.
     pub fn advance_to(&mut self, now: Timestamp) {
+        self.advance_keys_to(now);
+        while let Some(store) = self.key_stores.first_due(self.now).cloned() {
+            self.settle_connection(&store);
+        }
+    }
+
+    pub(super) fn advance_keys_to(&mut self, now: Timestamp) {
         while let Some((at, key)) = self
             .deadlines
             .get_min()
@@ -34,9 +41,6 @@ impl Region {
             self.expire(&key);
         }
         self.now = self.now.max(now);
-        while let Some(store) = self.key_stores.first_due(self.now).cloned() {
-            self.settle_connection(&store);
-        }
     }
 
     /// True when a clock at `now` would make [`Region::advance_to`] do more
@@ -68,7 +72,8 @@ impl Region {
         }
         let mut key = Key::clone(key);
         key.creating_until = key.creating_until.filter(|until| *until > self.now);
-        for held in key.held.values_mut() {
+        let unlisted = key.imports.values_mut().flat_map(|it| &mut it.unlisted);
+        for held in key.held.values_mut().chain(unlisted) {
             if held.expires.is_some_and(|expires| expires <= self.now) {
                 held.sealed = None;
             }

@@ -6,8 +6,10 @@ use meridian_proto::v1;
 
 use crate::arn::{KeyRef, RegionName};
 use crate::key::{Key, Role};
-use crate::key_set::{MaterialState, Origin, RegisteredMaterial, ReplicaReport, ReportedState};
+use crate::key_set::{Origin, RegisteredMaterial, ReplicaReport, ReportedState};
 use crate::region::Region;
+use crate::region::rotation_blockers::missing_imports;
+use crate::time::Timestamp;
 use crate::vec_map::VecSet;
 
 /// The name of the gRPC stream in faults, metrics and the request log.
@@ -16,6 +18,11 @@ pub const WATCH_KEY_SET: &str = "WatchKeySet";
 impl Region {
     /// The set's state as this region knows it; `deleted` once the key is gone.
     pub fn key_set_state(&self, reference: &KeyRef) -> v1::KeySetState {
+        self.key_set_state_at(reference, self.now())
+    }
+
+    /// The same by a node's clock, which goes on while an idle region commits nothing.
+    pub fn key_set_state_at(&self, reference: &KeyRef, now: Timestamp) -> v1::KeySetState {
         let mut state = v1::KeySetState {
             region: self.name().to_string(),
             key_id: reference.id.to_string(),
@@ -47,10 +54,13 @@ impl Region {
                 key_material_id: rotation.material.map(|material| material.to_string()),
                 started: Some(rotation.started.to_proto()),
                 ends: Some(rotation.ends.to_proto()),
+                added_regions: (key.shared.replicas.iter())
+                    .filter(|(region, joined)| rotation.members.get(*region) != Some(joined))
+                    .map(|(region, _)| region.to_string())
+                    .collect(),
                 waiting_for_regions: match &key.role {
-                    Role::Primary { reports, .. } => key
-                        .shared
-                        .unprepared(reports)
+                    Role::Primary { .. } => self
+                        .unconfirmed_members(key)
                         .map(ToString::to_string)
                         .collect(),
                     Role::Replica { .. } => Vec::new(),
@@ -63,7 +73,12 @@ impl Region {
             .filter(|over| over.to != key.shared.primary)
             .map(|over| over.to.to_string());
         state.rotation_waits_for_regions = awaited_regions(self, key);
-        state.next_rotation_waits_for = waits_for(self, key, &state.rotation_waits_for_regions);
+        let blockers = self.rotation_blockers(key, now);
+        state.next_rotation_waits_for = blockers.iter().flat_map(|it| it.phrases()).collect();
+        state.rotation_blockers = blockers.iter().map(|it| it.to_proto()).collect();
+        state.key_spec = Some(key.shared.spec.name().into());
+        state.on_demand_rotations = key.shared.on_demand_rotations.try_into().ok();
+        state.policy_lost = key.has_lost_policy.then_some(true);
         state
     }
 }
@@ -135,70 +150,20 @@ fn reported(report: &ReplicaReport) -> &'static str {
 
 /// The regions whose acknowledgement is missing, as far as this region knows.
 fn awaited_regions(region: &Region, key: &Key) -> Vec<String> {
-    let (shared, reports) = (&key.shared, key.reports());
-    if key.is_primary() && shared.rotation.is_some() {
-        return shared
-            .unprepared(reports)
-            .map(ToString::to_string)
-            .collect();
-    }
-    let Some(pending) = shared
+    let shared = &key.shared;
+    let pending = shared
         .pending()
-        .filter(|_| shared.origin == Origin::External)
-    else {
-        return Vec::new();
+        .filter(|_| shared.origin == Origin::External);
+    let mut awaited = match key.is_primary() {
+        true => missing_imports(key),
+        false => Vec::new(),
     };
-    let mut missing = Vec::new();
-    if key.sealed(&pending.id).is_none() {
-        missing.push(region.name());
+    if key.is_primary() && shared.rotation.is_some() {
+        awaited.extend(region.unconfirmed_members(key));
+        awaited.sort();
+    } else if pending.is_some_and(|it| key.sealed(&it.id).is_none()) {
+        awaited.insert(0, region.name());
     }
-    if key.is_primary() && pending.state != MaterialState::PendingRotation {
-        missing.extend(shared.lacking(&pending.id, reports));
-    }
-    missing.into_iter().map(ToString::to_string).collect()
-}
-
-/// Nothing when a rotation could be asked for, or is not possible at all.
-fn waits_for(region: &Region, key: &Key, awaited_regions: &[String]) -> Vec<String> {
-    if !key.is_primary() {
-        return match &key.shared.hand_over {
-            Some(_) if key.has_given_up() => {
-                let awaited = region.awaited();
-                awaited
-                    .map(|peer| format!("{peer} to tell what it knows of the key"))
-                    .collect()
-            }
-            Some(over) => vec![format!("{} to take over the primary role", over.to)],
-            None => vec![format!("the primary, {}, decides", key.shared.primary)],
-        };
-    }
-    if key.shared.rotation.is_some() {
-        let reasons: Vec<String> = awaited_regions
-            .iter()
-            .map(|member| format!("{member} to confirm the rotation"))
-            .collect();
-        return match reasons.is_empty() {
-            true => vec!["KMS to complete the rotation".into()],
-            false => reasons,
-        };
-    }
-    if key.shared.origin == Origin::AwsKms {
-        return Vec::new();
-    }
-    let Some(pending) = key.shared.pending() else {
-        return vec!["new key material to be imported into the primary".into()];
-    };
-    if pending.state == MaterialState::PendingRotation {
-        return Vec::new();
-    }
-    let id = short(&pending.id);
-    awaited_regions
-        .iter()
-        .map(|member| format!("{member} to import key material {id}"))
-        .collect()
-}
-
-/// Enough of an ID for a person to tell materials apart.
-fn short(id: &MaterialId) -> String {
-    id.to_string().chars().take(12).collect::<String>() + "…"
+    awaited.dedup();
+    awaited.into_iter().map(ToString::to_string).collect()
 }

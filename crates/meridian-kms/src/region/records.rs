@@ -32,7 +32,9 @@ use serde_json::{Error, from_str};
 
 use super::{Position, Region, SeedDigest, Seeded};
 use crate::arn::RegionName;
-use crate::encoding::{FORMAT, FORMAT_4, FormatError, encode, encode_as, without_version};
+use crate::encoding::{
+    FORMAT, FORMAT_4, FormatError, encode, encode_as, format_of, without_version,
+};
 use crate::identity::Account;
 use crate::key::Key;
 use crate::key_set::Gone;
@@ -95,6 +97,7 @@ impl Region {
             seeded,
             deadlines: _,
             rotations_due: _,
+            rules: _,
         } = self;
         let own = self.own();
         if earlier.is_none_or(|earlier| earlier.own() != own) {
@@ -106,7 +109,8 @@ impl Region {
         compare(&old.aliases, aliases, named(ALIAS), encode, each);
         compare_seeded(&old.seeded, seeded, each);
         compare_feeds(&comparable(&old.feeds), &comparable(feeds), each);
-        compare(&old.gone, gone, named(GONE), encode, each);
+        let tombstone = |it: &Gone| encode_as(format_of(it.report.has_v5_fields()), it);
+        compare(&old.gone, gone, named(GONE), tombstone, each);
         let account = |it: &Arc<Account>| encode_as(it.format(), it);
         compare(&old.accounts, accounts, named(ACCOUNT), account, each);
         compare(&old.keys, keys, named(KEY), key_and_policy, each);
@@ -321,7 +325,7 @@ fn leader_key(step: &u64) -> Vec<u8> {
 /// A policy is JSON itself: as a string within other JSON it is full of escapes,
 /// which took a quarter of the time that reading a region takes.
 fn key_and_policy(key: &Arc<Key>) -> Vec<u8> {
-    let mut value = encode(key);
+    let mut value = encode_as(format_of(key.has_v5_fields()), key);
     if let Some(policy) = key.policy.text() {
         value.push(b'\n');
         value.extend(policy.as_bytes());

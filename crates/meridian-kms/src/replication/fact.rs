@@ -50,7 +50,8 @@ impl Fact {
     pub(crate) fn format(&self) -> u8 {
         match self {
             Fact::Account { account, .. } => account.format(),
-            Fact::Shared(_) | Fact::Report(_) => encoding::FORMAT,
+            Fact::Shared(fact) => encoding::format_of(fact.shared.has_v5_fields()),
+            Fact::Report(report) => encoding::format_of(report.has_v5_fields()),
         }
     }
 

@@ -3,11 +3,12 @@
 //! delay convergence and cannot change its result (R3, R7).
 
 use crate::arn::RegionName;
-use crate::key::{Key, Role};
+use crate::key::{Deletion, Key, Role};
 use crate::key_set::{Held, ReplicaReport, ReportedState, Version};
 use crate::region::{FactKind, Region};
 use crate::replication::fact::{Fact, SharedFact};
 use crate::replication::hand_over;
+use crate::rules::Rules;
 use crate::vec_map::VecMap;
 
 impl Region {
@@ -15,7 +16,12 @@ impl Region {
     /// `creating_ms`.
     pub(crate) fn merge(&mut self, from: &RegionName, fact: &Fact, creating_ms: Option<u64>) {
         match fact {
-            Fact::Shared(fact) => self.merge_shared(from, fact, creating_ms),
+            Fact::Shared(fact) => {
+                self.merge_shared(from, fact, creating_ms);
+                if self.rules() >= Rules::V5 {
+                    self.note_member(from, fact);
+                }
+            }
             Fact::Report(report) => self.merge_report(report),
             Fact::Account { id, account } => self.merge_account(*id, account),
         }
@@ -28,6 +34,9 @@ impl Region {
         }
         let membership = fact.shared.replicas.get(&here).copied();
         let mut key = match self.key(&fact.key) {
+            Some(key) if key.conflicts_with(&fact.shared) && self.rules() >= Rules::V5 => {
+                return self.resolve_conflict(Key::clone(key), fact);
+            }
             Some(key) if fact.shared.version <= key.shared.version => return,
             Some(key) => Key::clone(key),
             // Only the primary says what a new replica begins with.
@@ -58,8 +67,18 @@ impl Region {
             }
         } else if let Some(joined) = membership {
             key.role = Role::Replica { joined };
+            if let Some(Deletion::AfterReplicas { window_days }) = key.deletion
+                && self.rules() >= Rules::V5
+            {
+                // A restored region took itself for the primary. A replica waits for nobody.
+                key.deletion = Some(Deletion::At(self.now().plus_days(window_days.into())));
+            }
         } else {
             // It was deleted here, before the region was put back to an earlier state.
+            if self.rules() >= Rules::V5 {
+                // Its tombstone has to outdate what other regions may still tell.
+                self.replace_key(key);
+            }
             return self.remove(&fact.key);
         }
         self.put(key);
@@ -77,7 +96,7 @@ impl Region {
         let mut key = match self.key(&fact.key) {
             Some(key) if key.has_given_up() => {
                 let mut known = Key::clone(key);
-                known.shared = known.shared.reunite(fact.shared.clone());
+                known.shared = known.shared.reunite(fact.shared.clone(), self.rules());
                 known.drop_unregistered();
                 known
             }
@@ -88,6 +107,7 @@ impl Region {
                 replica.adopt(fact.shared.clone());
                 replica
             }
+            None if self.was_deleted_as_replica_after(fact) => return,
             None => self.new_key(fact),
         };
         hold(&mut key, fact);
@@ -97,6 +117,13 @@ impl Region {
         hand_over::give_up(&mut key);
         hand_over::outlast_replicas(&mut key, self.now());
         self.put(key);
+    }
+
+    fn was_deleted_as_replica_after(&self, fact: &SharedFact) -> bool {
+        self.gone(&fact.key).is_some_and(|gone| {
+            let primary = gone.report.primary.as_ref();
+            gone.report.applied > fact.shared.version && primary.is_some_and(|it| it != self.name())
+        })
     }
 
     /// The key that a fact brings to this region, unless the fact speaks of a
@@ -120,6 +147,10 @@ impl Region {
             key.policy = attributes.policy.into();
             key.tags = attributes.tags;
         }
+        if self.rules() >= Rules::V5 {
+            let may_be_recreated = fact.attributes.is_none() || self.awaited().next().is_some();
+            key.verify_policy(self.name(), may_be_recreated);
+        }
         key
     }
 
@@ -139,6 +170,7 @@ impl Region {
         if !joined.is_some_and(speaks_for) {
             return;
         }
+        key.list_reported_replicas(report);
         let Role::Primary {
             reports,
             joining,
@@ -147,7 +179,8 @@ impl Region {
         else {
             return;
         };
-        if is_old(reports, report) {
+        // A deletion is final, also if a restore has set the replica's sequence back.
+        if is_old(reports, report) && !(is_gone && self.rules() >= Rules::V5) {
             return;
         }
         joining.remove(&report.region);
@@ -180,7 +213,7 @@ impl Region {
 }
 
 /// Keeps the material that a fact brings.
-fn hold(key: &mut Key, fact: &SharedFact) {
+pub(super) fn hold(key: &mut Key, fact: &SharedFact) {
     for (id, sealed) in &fact.sealed {
         if key.shared.material(id).is_some() {
             let held = || Held {

@@ -2,6 +2,7 @@
 //! of what was heard.
 
 pub mod about;
+mod divergence;
 pub mod fact;
 pub mod feeding;
 pub mod hand_over;

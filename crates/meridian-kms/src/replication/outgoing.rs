@@ -5,7 +5,7 @@ use meridian_crypto::{Entropy, Vault};
 
 use crate::arn::{AccountId, KeyRef, RegionName};
 use crate::identity::Account;
-use crate::key::Role;
+use crate::key::{Key, Role};
 use crate::key_set::Origin;
 use crate::planted::{Bug, is_planted};
 use crate::region::{FactKind, Feed, GREETING, Region, Standing};
@@ -37,13 +37,20 @@ impl Region {
     /// Nothing is left to be told to the others or by them, or to be waited for.
     pub fn is_at_rest(&self) -> bool {
         let has_told = self.feeds().values().all(Feed::is_empty);
-        has_told && self.awaited().next().is_none() && !self.takes_time()
+        has_told && self.awaited().next().is_none() && self.unfinished_keys().next().is_none()
     }
 
     /// Whether a replica is still being created, or a rotation runs that waits for nothing else.
     pub fn takes_time(&self) -> bool {
-        let mut keys = self.keys().values();
-        keys.any(|key| key.creating_until.is_some() || key.rotation_ends().is_some())
+        let mut keys = self.unfinished_keys();
+        keys.any(|key| {
+            key.creating_until.is_some() || self.unverified_members(key).next().is_none()
+        })
+    }
+
+    fn unfinished_keys(&self) -> impl Iterator<Item = &Key> {
+        let keys = self.keys().values().map(|key| &**key);
+        keys.filter(|key| key.creating_until.is_some() || key.rotation_ends().is_some())
     }
 
     /// The next facts for a peer, leaving out the positions in flight. Opens
@@ -102,9 +109,9 @@ impl Region {
             Role::Primary { joining, .. } if is_put_back || !key.has_given_up() => {
                 joining.get(peer).cloned()
             }
-            // The author was put back, and hears what it has said itself. Another member only hears who
+            // The author was put back, and hears what it has said itself. Another region only hears who
             // the primary is.
-            Role::Replica { .. } if is_put_back && key.shared.is_in(peer) => {
+            Role::Replica { .. } if is_put_back => {
                 (key.shared.primary == *peer).then(|| key.attributes())
             }
             // Nobody else may say this; a mark from before a hand-over is moot.

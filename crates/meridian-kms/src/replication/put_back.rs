@@ -14,11 +14,12 @@
 
 use std::sync::Arc;
 
-use crate::arn::RegionName;
+use crate::arn::{KeyRef, RegionName};
 use crate::key::{Key, Role};
 use crate::planted::{Bug, is_planted};
 use crate::region::{FactKind, Feed, GREETING, Peer, Position, Region, Standing};
 use crate::replication::hand_over;
+use crate::rules::Rules;
 
 impl Region {
     /// What this region says of itself to a peer.
@@ -105,6 +106,14 @@ impl Region {
         self.set_peer(name, peer);
     }
 
+    /// An awaited peer has left the cluster. If it returns, it counts as a new one.
+    pub(crate) fn stop_awaiting(&mut self, name: &RegionName) {
+        let was_awaited = self.peer(name).is_awaited && self.remove_peer(name).is_some();
+        if was_awaited && self.awaited().next().is_none() {
+            self.take_roles_up();
+        }
+    }
+
     /// This region was put back: a peer has heard it at a position that it does not know.
     fn begin_incarnation(&mut self, heard: Position) {
         self.set_incarnation(heard.incarnation.max(self.position().incarnation) + 1);
@@ -140,8 +149,10 @@ impl Region {
                     }
                     self.put(key);
                 }
-                // Another region may have become the primary, which cannot be reached.
-                Role::Replica { .. } if !key.shared.is_in(peer) => continue,
+                Role::Replica { .. } if !key.shared.is_in(peer) && self.rules() < Rules::V5 => {
+                    continue;
+                }
+                // The peer may have a replica that was deleted since, and the primary may be moving.
                 Role::Primary { .. } | Role::Replica { .. } => {}
             }
             self.mark(peer, key.key, FactKind::Shared);
@@ -155,19 +166,42 @@ impl Region {
         self.set_peer(peer, Peer { last_word, ..known });
     }
 
+    /// A key was deleted, perhaps before the restored peers had heard of it again.
+    pub(crate) fn tell_restored_peers(&mut self, deleted: KeyRef) {
+        for peer in self.peers().clone().keys() {
+            if self.is_telling(peer) {
+                self.mark(peer, deleted, FactKind::Report);
+            }
+        }
+    }
+
     /// All peers have told what they know. The keys that are this region's have a primary again, and
     /// replicas of which the primary was deleted follow it.
     fn take_roles_up(&mut self) {
         for key in self.multi_region_keys() {
             let end = self.end_elsewhere(&key.key);
+            let mut key = Key::clone(&key);
+            let later_end = end.filter(|it| it.applied > key.shared.version);
+            if later_end.is_some_and(|it| it.primary.as_ref() == Some(self.name()))
+                && matches!(key.role, Role::Replica { .. })
+            {
+                // Only a deleted replica remembers that this region had become the primary.
+                key.shared.primary = self.name().clone();
+                key.role = Role::primary();
+                hand_over::give_up(&mut key);
+            }
             if key.has_given_up() {
-                let (mut key, mut last) = (Key::clone(&key), key.shared.clone());
+                let mut last = key.shared.clone();
                 // Later than every version that any region has seen.
                 last.version = end.map_or(last.version, |end| end.applied.max(last.version));
                 hand_over::accept(&mut key, self.name(), &last, self.now());
                 self.put(key);
-            } else if end.is_some_and(|end| end.region == key.shared.primary) {
+            } else if end.is_some_and(|end| {
+                end.region == *end.primary.as_ref().unwrap_or(&key.shared.primary)
+            }) {
                 self.remove(&key.key);
+            } else if !key.unlisted_replicas.is_empty() {
+                self.put(key);
             }
         }
         self.forget_ends();

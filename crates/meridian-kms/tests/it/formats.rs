@@ -2,7 +2,8 @@
 //! messages. Whatever was written once must stay readable and mean the same: if
 //! one of these fails, the form changed and needs a new version.
 //!
-//! The bytes in `golden/` are those of one story, which `UPDATE=1` plays again.
+//! The bytes in `golden/` are those of one story, which `UPDATE=1` plays again. Earlier
+//! releases wrote the logs, snapshots and facts of version 1.
 
 use crate::fixture;
 
@@ -37,6 +38,13 @@ fn golden(file: &str) -> Vec<String> {
     text.lines().map(str::to_owned).collect()
 }
 
+/// Each version with each region.
+fn all_versions() -> impl Iterator<Item = (u8, &'static str)> {
+    [1, 5]
+        .into_iter()
+        .flat_map(|version| STORED.map(|it| (version, it)))
+}
+
 fn path(file: &str) -> PathBuf {
     let crate_root = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     crate_root.join("tests/golden").join(file)
@@ -49,11 +57,11 @@ fn write(story: &Story) {
     };
     std::fs::create_dir_all(path("")).unwrap();
     for Stored { name, log, region } in &story.regions {
-        put(&format!("log_v1_{name}.txt"), log);
+        put(&format!("log_v5_{name}.txt"), log);
         let records = records(region).join("\n") + "\n";
-        std::fs::write(path(&format!("snapshot_v1_{name}.txt")), records).unwrap();
+        std::fs::write(path(&format!("snapshot_v5_{name}.txt")), records).unwrap();
     }
-    put("facts_v1.txt", &story.facts);
+    put("facts_v5.txt", &story.facts);
     put("preflight_v1.txt", &story.preflight);
 }
 
@@ -121,6 +129,7 @@ fn all_kinds() -> BTreeSet<String> {
         "KeyShared",
         "Account",
         "TellAccounts",
+        "PeerRemoved",
     ];
     writes
         .map(|operation| operation.name())
@@ -131,8 +140,8 @@ fn all_kinds() -> BTreeSet<String> {
 
 #[test]
 fn log_entries_are_read_and_written_as_ever() {
-    for region in STORED {
-        for line in golden(&format!("log_v1_{region}.txt")) {
+    for (version, region) in all_versions() {
+        for line in golden(&format!("log_v{version}_{region}.txt")) {
             let entry = Entry::decode(&bytes(&line)).unwrap();
             assert_eq!(readable(&entry.encode()), line);
         }
@@ -141,7 +150,7 @@ fn log_entries_are_read_and_written_as_ever() {
 
 #[test]
 fn the_golden_logs_show_every_kind_of_change() {
-    let lines = STORED.map(|region| golden(&format!("log_v1_{region}.txt")));
+    let lines = STORED.map(|region| golden(&format!("log_v5_{region}.txt")));
     let lines: Vec<Vec<u8>> = lines.iter().flatten().map(|line| bytes(line)).collect();
     let shown = kinds(lines.iter().map(Vec::as_slice));
     assert_eq!(shown, all_kinds(), "extend the story, then: {UPDATE}");
@@ -152,8 +161,8 @@ fn the_golden_logs_show_every_kind_of_change() {
 
 #[test]
 fn snapshots_are_read_and_written_as_ever() {
-    for name in STORED {
-        let stored = golden(&format!("snapshot_v1_{name}.txt"));
+    for (version, name) in all_versions() {
+        let stored = golden(&format!("snapshot_v{version}_{name}.txt"));
         assert_eq!(records(&region(&stored).unwrap()), stored);
     }
 }
@@ -188,12 +197,12 @@ fn a_store_can_go_over_to_any_other_state() {
 /// from a snapshot, would go apart with an upgrade.
 #[test]
 fn an_old_log_comes_to_the_state_that_it_always_came_to() {
-    for name in STORED {
+    for (version, name) in all_versions() {
         let mut region = Region::new(fixture::region(name));
-        for line in golden(&format!("log_v1_{name}.txt")) {
+        for line in golden(&format!("log_v{version}_{name}.txt")) {
             region.apply(&Entry::decode(&bytes(&line)).unwrap());
         }
-        let stored = golden(&format!("snapshot_v1_{name}.txt"));
+        let stored = golden(&format!("snapshot_v{version}_{name}.txt"));
         assert_eq!(records(&region), stored);
     }
 }
@@ -220,7 +229,7 @@ fn entries_and_records_about_seeding_have_version_4() {
 
 #[test]
 fn facts_are_read_and_written_as_ever() {
-    let lines = golden("facts_v1.txt");
+    let lines = [golden("facts_v1.txt"), golden("facts_v5.txt")].concat();
     let facts: Vec<Fact> = lines
         .iter()
         .map(|line| Fact::decode(&bytes(line)).unwrap())

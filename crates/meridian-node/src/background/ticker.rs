@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use meridian_chaos::{FactSummary, key_names};
 use meridian_crypto::{OsEntropy, Vault};
-use meridian_kms::{KeyRef, Region};
+use meridian_kms::{Change, KeyRef, Region, RegionName};
 
 use crate::background::leadership::while_leading;
 use crate::state::raft_node::RaftNode;
@@ -27,6 +27,17 @@ async fn tick(node: &RaftNode, vault: &Vault) {
     let mut views = node.view.follow();
     loop {
         let region = views.borrow_and_update().clone();
+        if let Some(peer) = removed_peer(node, &region) {
+            match node.propose(Change::PeerRemoved(peer.clone())).await {
+                Ok(_) => tracing::warn!(
+                    region = %node.region,
+                    %peer,
+                    "this restored region does not wait for a region that is no longer configured"
+                ),
+                Err(_) => tokio::time::sleep(RETRY).await,
+            }
+            continue;
+        }
         match sleep_needed(node, &region) {
             None => {
                 if views.changed().await.is_err() {
@@ -60,6 +71,13 @@ async fn tick(node: &RaftNode, vault: &Vault) {
             }
         }
     }
+}
+
+/// A region that this one waits for after a restore, although the cluster does not have it any more.
+fn removed_peer<'a>(node: &RaftNode, region: &'a Region) -> Option<&'a RegionName> {
+    region
+        .awaited()
+        .find(|it| !node.directory.names().contains(it))
 }
 
 /// Whether a fault stretches the rotation of a key.

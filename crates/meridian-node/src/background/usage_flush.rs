@@ -124,11 +124,7 @@ async fn commit(node: &RaftNode, change: Change) -> bool {
     let Ok(client) = node.directory.client(&address) else {
         return false;
     };
-    let entry = Entry {
-        leader: 0,
-        at: Timestamp::default(),
-        change,
-    };
+    let entry = Entry::new(Timestamp::default(), 0, change);
     let message = NoteUsesRequest {
         uses: entry.encode().into(),
     };

@@ -102,8 +102,10 @@ impl Machine for RegionMachine {
 
 /// Says what has happened, and what the user has to do about it.
 fn warn_of_put_back(region: &Region) {
+    let awaited: Vec<&str> = region.awaited().map(|it| it.as_str()).collect();
     tracing::warn!(
         region = %region.name(),
+        waits_for = %awaited.join(","),
         "this region was restored to an earlier state, for example from a backup: other regions \
          have changes that it lacks. It is recovering its multi-Region keys from them, and is not \
          the primary region of any until all regions have responded. Lost imported key material \
@@ -157,11 +159,11 @@ mod tests {
             "description": description,
             "tags": {},
         }});
-        let entry = Entry {
-            at: Timestamp(1),
-            leader: 1,
-            change: Change::Request(serde_json::from_value(request).unwrap()),
-        };
+        let entry = Entry::new(
+            Timestamp(1),
+            1,
+            Change::Request(serde_json::from_value(request).unwrap()),
+        );
         (index, entry.encode().into())
     }
 

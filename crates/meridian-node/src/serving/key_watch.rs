@@ -160,7 +160,8 @@ impl KeyWatch {
             return Ok(None);
         };
         let region = self.regions.borrow_and_update().clone();
-        Ok(Some(region.key_set_state(key)))
+        let now = self.target.services.node.now(&region);
+        Ok(Some(region.key_set_state_at(key, now)))
     }
 
     /// Waits until the node has applied more entries.

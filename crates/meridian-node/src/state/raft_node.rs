@@ -165,7 +165,7 @@ impl RaftNode {
         // Terms begin again where a backup was made, but in another process.
         let term = self.status.borrow().term;
         let leader = self.start_id.wrapping_add(term as u32);
-        Bytes::from(Entry { at, leader, change }.encode())
+        Bytes::from(Entry::new(at, leader, change).encode())
     }
 
     /// Proposes the result of [`RaftNode::entry`].

@@ -61,11 +61,7 @@ impl Recorded {
     }
 
     pub fn commit(&mut self, change: Change) -> CommitResult {
-        let entry = Entry {
-            at: self.it.now,
-            leader: self.it.leader,
-            change: change.clone(),
-        };
+        let entry = Entry::new(self.it.now, self.it.leader, change.clone());
         self.log.push(entry.encode());
         self.it.apply(change)
     }
@@ -268,6 +264,7 @@ pub fn play() -> Story {
         others: vec![elsewhere.clone()],
     });
     talk(&mut us, &mut eu);
+    us.commit(Change::PeerRemoved(elsewhere.clone()));
     us.commit(Change::TellAccounts(elsewhere));
 
     // A deleted key, then a hand-over and a deletion that the end leaves open.

@@ -321,3 +321,80 @@ fn bytes_that_were_imported_again_after_a_restore_need_not_be_imported_once_more
         );
     }
 }
+
+#[test]
+fn a_role_that_is_handed_over_again_after_a_restore_ends_with_one_primary() {
+    for (first, second) in [(EU, AP), (AP, EU)] {
+        let (mut world, key, _) = World::with_imported_key(&[US, EU, AP]);
+        let earlier = backup(&world, US);
+        world.update_primary(US, &key, first).unwrap();
+        world.exchange(US, first);
+        world.put_back(US, &earlier);
+        world.isolate(first);
+        world.update_primary(US, &key, second).unwrap();
+        world.settle();
+        assert!(sees(&world, first, &key).is_primary() && sees(&world, second, &key).is_primary());
+        world.heal_and_judge();
+        rotate(&mut world, AP, &key, 2);
+        world.heal_and_judge();
+    }
+}
+
+#[test]
+fn a_replica_and_a_primary_from_either_side_of_a_restore_find_each_other() {
+    for moves_first in [true, false] {
+        let mut world = World::new(&[US, EU, AP]);
+        let key = world.on(US, TestRegion::create_multi_region);
+        world.replicate(US, &key, EU).unwrap();
+        world.settle();
+        let earlier = backup(&world, US);
+        let change = |world: &mut World, moves: bool| match moves {
+            true => world.update_primary(US, &key, EU).map(|_| EU).unwrap(),
+            false => world.replicate(US, &key, AP).map(|_| AP).unwrap(),
+        };
+        let told = change(&mut world, moves_first);
+        world.exchange(US, told);
+        world.put_back(US, &earlier);
+        world.isolate(told);
+        change(&mut world, !moves_first);
+        world.settle();
+        world.heal_and_judge();
+        assert_eq!(sees(&world, AP, &key).shared.primary.as_str(), EU);
+    }
+}
+
+#[test]
+fn a_deleted_former_primary_does_not_return_from_a_replica_that_is_behind() {
+    let (mut world, key, _) = World::with_imported_key(&[US, EU, AP]);
+    let earlier = backup(&world, US);
+    world.update_primary(US, &key, EU).unwrap();
+    world.isolate(AP);
+    world.settle();
+    world.on(US, |it| it.schedule_deletion(&key)).unwrap();
+    world.pass_days(8);
+    world.settle();
+    world.put_back(US, &earlier);
+    world.settle();
+    world.heal();
+    world.cut(EU, AP);
+    world.settle();
+    assert_eq!(world.on(US, |it| it.state(&key)), "gone");
+    world.heal_and_judge();
+}
+
+#[test]
+fn a_deleted_replica_goes_although_the_primary_moves_while_it_is_told() {
+    let (mut world, key, _) = World::with_imported_key(&[US, EU, AP]);
+    let earlier = backup(&world, EU);
+    world.on(EU, |it| it.schedule_deletion(&key)).unwrap();
+    world.pass_days(8);
+    world.settle();
+    world.put_back(EU, &earlier);
+    world.exchange(EU, US);
+    world.cut(US, EU);
+    world.settle();
+    world.update_primary(US, &key, AP).unwrap();
+    world.settle();
+    world.heal_and_judge();
+    assert_eq!(world.on(EU, |it| it.state(&key)), "gone");
+}

@@ -14,8 +14,9 @@ use crate::record::{Ballot, Position, Record, checksum, corrupt, decode};
 
 const MAGIC: &[u8; 4] = b"mlog";
 /// The version that is written. Version 3 added the addresses of members, and version 4 the group's
-/// ID. There is no version 2 (see `docs/upgrading.md`).
-pub(super) const VERSION: u32 = 4;
+/// ID. Version 5 keeps earlier releases from entries that they cannot apply.
+/// There is no version 2 (see `docs/upgrading.md`).
+pub(super) const VERSION: u32 = 5;
 /// Length of a segment's header.
 pub(super) const HEADER_BYTES: usize = 12;
 /// Length of what precedes a frame's payload.
@@ -79,12 +80,14 @@ pub(super) fn read_header(segment: &[u8]) -> io::Result<Option<u32>> {
         return Ok(None);
     }
     let version = number(&found[4..]);
-    if matches!(version, 1 | 3 | VERSION) {
+    if matches!(version, 1 | 3 | 4 | VERSION) {
         return Ok(Some(version));
     }
     Err(io::Error::new(
         io::ErrorKind::Unsupported,
-        format!("the log has format {version}, but this release reads formats 1, 3 and {VERSION}"),
+        format!(
+            "the log has format {version}, but this release reads formats 1, 3, 4 and {VERSION}"
+        ),
     ))
 }
 

@@ -135,7 +135,7 @@ fn an_unknown_format_and_a_strangers_log_are_refused() {
     fs::write(path, segment).unwrap();
     assert_eq!(
         refused(1),
-        "the log has format 9, but this release reads formats 1, 3 and 4"
+        "the log has format 9, but this release reads formats 1, 3, 4 and 5"
     );
 }
 
@@ -144,9 +144,9 @@ const FRAMES: &str = "100000007b17b1a7000000000000000003000107070707070707070002
                       10000000a33234ab010000000000000003010302000301010100010200000601";
 const MARK: &str = "01000000000000004c00000000000000660de13c";
 
-/// The bytes may never change while the version is 4: disks hold them.
+/// The bytes may never change while the version is 5: disks hold them.
 #[test]
-fn a_log_has_the_bytes_of_version_4() {
+fn a_log_has_the_bytes_of_version_5() {
     let directory = tempfile::tempdir().unwrap();
     let head = Head::new(1, [7; 8]);
     begin(directory.path(), Fsync::ProcessCrash, 1, 0, &head).unwrap();
@@ -157,7 +157,7 @@ fn a_log_has_the_bytes_of_version_4() {
         &[vote, append(0..1, 2), Change::CatchingUp(true)],
     );
     let hex = |name| hex(&fs::read(directory.path().join(name)).unwrap());
-    let (header, zeros) = ("6d6c6f670400000017cd083f", "00".repeat(38));
+    let (header, zeros) = ("6d6c6f670500000072aab487", "00".repeat(38));
     assert_eq!(hex("0000000001.log"), format!("{header}{FRAMES}{zeros}"));
     assert_eq!(hex("synced"), MARK);
     let group = frame::Step::Group(crate::GroupId::new(9));
@@ -166,6 +166,7 @@ fn a_log_has_the_bytes_of_version_4() {
 
 #[test]
 fn a_log_of_an_earlier_version_is_read_and_goes_on_in_a_new_segment() {
+    continue_old_log("6d6c6f670400000017cd083f");
     continue_old_log("6d6c6f6701000000253dd608");
     continue_old_log("6d6c6f6703000000aef5dfa2");
 }

@@ -2,7 +2,7 @@
 
 use meridian_client::import::{Import, ImportType, is_unknown_material};
 use meridian_client::key_set::{
-    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, TRANSIENT_STATES, short,
+    IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, accepts_imports, short,
 };
 use meridian_client::locate::Located;
 use meridian_client::material::MaterialBytes;
@@ -50,7 +50,12 @@ pub async fn run(
     let mut remaining = regions.clone();
     loop {
         let set = watch.set();
-        let gaps = gaps(&remaining, set);
+        // A replica that is still Creating may wait for a rotation, and that for another import.
+        let (ready, later): (Vec<_>, Vec<_>) = remaining
+            .iter()
+            .cloned()
+            .partition(|it| set.at(it).is_some_and(accepts_imports));
+        let gaps: Vec<Gap> = [ready, later].iter().flat_map(|it| gaps(it, set)).collect();
         remaining.retain(|it| !knows_all_materials(it, &regions, set));
         fill_all(&spread, &gaps, materials, valid_to, &mut watch).await?;
         filled += gaps.len();
@@ -148,7 +153,7 @@ async fn fill(
     let regions = spread.key.choose(&gap.regions)?;
     let (first, rest) = regions.split_first().expect("a gap is in a region");
     spread
-        .wait_while(watch.cluster(), first, &TRANSIENT_STATES)
+        .wait_until(watch.cluster(), first, &accepts_imports)
         .await?;
     for material in materials {
         let import = Import {

@@ -92,6 +92,16 @@ impl Spread<'_> {
         key_states: &[&str],
     ) -> Result<KeySetState, CallFailed> {
         let is_ready = |it: &KeySetState| !key_states.contains(&it.key_state.as_str());
+        self.wait_until(cluster, region, &is_ready).await
+    }
+
+    /// Waits until the region has the key in a state that `is_ready` accepts, and returns that.
+    pub async fn wait_until(
+        &self,
+        cluster: &Cluster,
+        region: &Region,
+        is_ready: &impl Fn(&KeySetState) -> bool,
+    ) -> Result<KeySetState, CallFailed> {
         loop {
             if let Some(state) = key_state::find(region, &self.key.key_id)
                 .await?
@@ -128,11 +138,20 @@ pub async fn ready_primary(
     console: Console,
     key: &mut Located,
 ) -> anyhow::Result<KeySetState> {
+    let is_ready = |it: &KeySetState| !TRANSIENT_STATES.contains(&it.key_state.as_str());
+    primary_when(cluster, console, key, is_ready).await
+}
+
+/// The same for another condition.
+pub async fn primary_when(
+    cluster: &Cluster,
+    console: Console,
+    key: &mut Located,
+    is_ready: fn(&KeySetState) -> bool,
+) -> anyhow::Result<KeySetState> {
     loop {
         let spread = Spread::steps(console, key);
-        let state = spread
-            .wait_while(cluster, key.primary(), &TRANSIENT_STATES)
-            .await?;
+        let state = spread.wait_until(cluster, key.primary(), &is_ready).await?;
         key.regions = regions_of(cluster, &state)?;
         if key.primary().name() == state.region {
             return Ok(state);

@@ -5,16 +5,18 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
+use meridian_analysis::key::is_restoring;
 use meridian_client::Cluster;
 use meridian_client::import::Import;
-use meridian_client::key_set::{CURRENT, KeySet, NON_CURRENT, is_imported, short};
+use meridian_client::key_set::{CURRENT, KeySet, NON_CURRENT, accepts_imports, is_imported, short};
 use meridian_client::material::MaterialSource;
 use meridian_proto::v1::GetClockRequest;
+use meridian_proto::v1::KeySetState;
 use prost_types::Timestamp;
 use serde_json::json;
 
 use super::again;
-use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
+use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, primary_when};
 use super::key_ref::KeyRef;
 use super::new_material::{self, ResumeArgs, discard_if_incomplete, explain_pending};
 use super::resume::Resume;
@@ -129,7 +131,15 @@ pub async fn run(
     let is_random = sources[0] == MaterialSource::Random;
     let mut added = None;
     if has_primary {
-        let primary = ready_primary(cluster, console, &mut key).await?;
+        // A restored region takes the material that it lacks while it still waits for the others.
+        let is_ready = |it: &KeySetState| {
+            let lacks = it
+                .materials
+                .iter()
+                .any(|one| !is_imported(it, &one.key_material_id));
+            accepts_imports(it) && (lacks || !is_restoring(it))
+        };
+        let primary = primary_when(cluster, console, &mut key, is_ready).await?;
         added = args
             .resume
             .added(&primary)?

@@ -83,7 +83,7 @@ pub async fn run(
             watch.with_faults().await,
         ));
     }
-    let document = report::document(&key, watch.set());
+    let document = report::document(&key, watch.with_faults().await);
     match args.watch {
         true => console.event(&document),
         false => console.document(&document),

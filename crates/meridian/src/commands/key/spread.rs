@@ -1,7 +1,8 @@
 //! A key or one of its materials into several regions, with a progress line for each.
 
+use meridian_analysis::key::is_restoring;
 use meridian_client::import::{Import, ImportProgress, ImportType, Imported, is_unknown_material};
-use meridian_client::key_set::{KeySet, TRANSIENT_STATES, pending, short};
+use meridian_client::key_set::{KeySet, accepts_imports, pending, short};
 use meridian_client::locate::Located;
 use meridian_client::watch::{RegionChange, Watch, WatchUpdate};
 use meridian_client::{CallFailed, Region, key_writes};
@@ -54,7 +55,7 @@ impl<'a> Spread<'a> {
         let primary = self.key.primary();
         let (first, rest) = regions.split_first().expect("a command names a region");
         let state = self
-            .wait_while(watch.cluster(), first, &TRANSIENT_STATES)
+            .wait_until(watch.cluster(), first, &accepts_imports)
             .await?;
         activity::set(format!("importing the key material into {}", first.name()));
         let imported = if first.name() == primary.name() {
@@ -166,7 +167,7 @@ impl<'a> Spread<'a> {
         activity::set(what);
         self.console.say(what);
         let primary = set.at(self.key.primary().name());
-        let reasons = match primary.is_some_and(|it| it.rotation.is_some()) {
+        let reasons = match primary.is_some_and(|it| it.rotation.is_some() || is_restoring(it)) {
             true => report::waits_for(self.key, set),
             false => report::status(self.key, set).sentences,
         };

@@ -37,7 +37,9 @@ pub struct Timing {
 
 /// The guarantee or check with this name.
 pub fn find(name: &str) -> Option<&'static Guarantee> {
-    ALL.iter().find(|it| it.name == name)
+    ALL.iter()
+        .chain(&crate::client_guarantees::ALL)
+        .find(|it| it.name == name)
 }
 
 const R1: &str = "R1 import before rotate";

@@ -8,6 +8,7 @@
 //! not what another region says of it.
 
 pub mod call;
+pub mod client_guarantees;
 pub mod durations;
 pub mod guarantees;
 pub mod history;

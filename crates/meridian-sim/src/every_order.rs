@@ -41,7 +41,7 @@ const STORIES: [&str; 8] = [
 ];
 
 /// What can be judged where time stands still.
-const PROMISES: [&str; 10] = [
+pub(crate) const PROMISES: [&str; 10] = [
     "R1 import before rotate",
     "R2 decryptable everywhere",
     "R3 never backwards",

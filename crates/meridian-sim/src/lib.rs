@@ -5,13 +5,14 @@
 //! `meridian-kms`. The [`meridian_judge::Judge`] gets every commit, every fact and every call, and
 //! says which promise was broken first.
 //!
-//! There is no clock, no randomness, no thread and no hash map here.
+//! There is no clock, no randomness, no thread and no iteration over a hash map here.
 
 pub mod batch;
 pub mod coverage;
 pub mod dice;
 pub mod event_queue;
 pub mod every_order;
+pub mod every_sequence;
 pub mod planted;
 pub mod run;
 pub mod scenario;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use meridian_judge::guarantees::{ALL, Kind, TIMINGS, find};
-use meridian_judge::{Judge, Timings};
+use meridian_judge::{Judge, Timings, client_guarantees};
 
 const PAGE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -33,6 +33,16 @@ Report it with the history file, or with the random seed of a simulated run.
   durability of acknowledged writes, are no longer checked.
 ";
 
+const FOR_CLIENTS: &str = "
+## Rotation in a client's terms
+
+These guarantees are about a multi-Region key with imported material. They are checked by
+[exploring every sequence](verify.md#explore-every-sequence), not against a history.
+
+| Guarantee | Name | Meaning |
+|---|---|---|
+";
+
 fn page() -> Result<String, std::fmt::Error> {
     let mut page = INTRODUCTION.to_owned();
     for guarantee in ALL {
@@ -54,6 +64,14 @@ fn page() -> Result<String, std::fmt::Error> {
                 it.title, it.name, it.description
             )?;
         }
+    }
+    page += FOR_CLIENTS;
+    for it in client_guarantees::ALL {
+        writeln!(
+            page,
+            "| {} | `{}` | {} |",
+            it.title, it.name, it.description
+        )?;
     }
     writeln!(page, "\n## Timings\n\nA run also measures these durations.")?;
     writeln!(page, "\n| Timing | Name in JSON | Meaning |\n|---|---|---|")?;

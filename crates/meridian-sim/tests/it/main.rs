@@ -2,6 +2,7 @@
 
 mod causes;
 mod every_order;
+mod every_sequence;
 mod kept;
 mod planted;
 mod replays;

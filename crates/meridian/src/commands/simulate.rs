@@ -2,6 +2,7 @@
 //! judged. One seed is one run, bit for bit.
 
 mod every_order;
+mod every_sequence;
 mod repeat;
 mod shrink;
 
@@ -28,6 +29,7 @@ use crate::{activity, parallel, report_files, span};
 const JOBS_MAX: usize = 1024;
 
 #[derive(Args)]
+#[command(group(clap::ArgGroup::new("minimized").args(["shrink", "every_sequence"])))]
 pub struct SimulateArgs {
     /// Simulate only this random seed
     #[arg(long = "random-seed", alias = "seed", value_name = "N", conflicts_with_all = ["seeds", "first_seed"])]
@@ -58,8 +60,8 @@ pub struct SimulateArgs {
     /// Removes faults and requests for as long as the same guarantee is still violated.
     #[arg(long, requires = "seed", conflicts_with_all = ["trace", "history"])]
     shrink: bool,
-    /// Write the minimized run as a scenario, for `meridian scenario run`
-    #[arg(long, value_name = "FILE", requires = "shrink")]
+    /// Write the minimized run or the counterexample as a scenario, for `meridian scenario run`
+    #[arg(long, value_name = "FILE", requires = "minimized")]
     scenario: Option<PathBuf>,
     /// Skip the faults with these numbers, such as 0-4,7; requires --random-seed
     #[arg(long, value_name = "LIST", default_value = "", requires = "seed")]
@@ -73,6 +75,8 @@ pub struct SimulateArgs {
     /// Each region is modeled as a single node.
     #[arg(long, value_name = "FILE", num_args = 0..=1, conflicts_with_all = ["seed", "seeds", "first_seed", "operations", "report"])]
     every_order: Option<Option<PathBuf>>,
+    #[command(flatten)]
+    sequences: every_sequence::SequenceArgs,
     /// Write the history to this file, for `meridian judge`; requires --random-seed
     #[arg(long, value_name = "FILE", requires = "seed", conflicts_with = "seeds")]
     history: Option<PathBuf>,
@@ -112,6 +116,9 @@ pub fn run(args: &SimulateArgs) -> anyhow::Result<()> {
     let console = Console::new(args.output);
     if let Some(file) = &args.every_order {
         return every_order::run(file.as_deref(), console);
+    }
+    if let Some(bound) = args.sequences.bound() {
+        return every_sequence::run(bound, args.scenario.as_deref(), console);
     }
     match args.seed {
         Some(seed) if args.shrink => {

@@ -48,10 +48,13 @@ impl SequenceArgs {
 pub fn run(bound: Bound, scenario: Option<&Path>, console: Console) -> anyhow::Result<()> {
     let began = Instant::now();
     let explored = explore(bound, |operations, states| {
-        activity::set(format!(
-            "exploring operation {operations} of {}: {states} states",
-            bound.operations
-        ));
+        let unit = format!("operations, {states} states");
+        activity::count(
+            "exploring",
+            operations.into(),
+            bound.operations.into(),
+            &unit,
+        );
     });
     let seconds = began.elapsed().as_secs_f64();
     console.say(format!(

@@ -78,7 +78,9 @@ pub const ALL: [Guarantee; 7] = [
         title: "The status leads to a rotation",
         description: "If the status says that nothing blocks a rotation, one completes. Otherwise, \
             once the links work, each request that it names succeeds, and together they lead to a \
-            key that rotates, up to AWS's limit of 25 rotations.",
+            key that rotates, up to AWS's limit of 25 rotations. Exception: a replica is left \
+            without a primary if the old primary key is deleted after a move, and the new one is \
+            restored to before that move and deleted before its region notices.",
         kind: Kind::Whole {
             impact: "A key is stuck, or `meridian key show` misleads you.",
         },

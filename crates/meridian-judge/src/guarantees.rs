@@ -119,7 +119,8 @@ pub const ALL: &[Guarantee] = &[
         name: "R4 one primary",
         title: "One primary region at a time",
         description: "Only one region at a time can change the shared properties of a \
-            multi-Region key.",
+            multi-Region key, unless a restored region hands the role over a second time before it \
+            notices the restore.",
         kind: Kind::Whole {
             impact: "Two regions can accept conflicting changes, such as different rotations.",
         },

@@ -49,7 +49,7 @@ fn the_rules_of_0_3_0_violate_the_guarantees() {
         (ROTATION_ENDS, 4),
         (RESTORE_KEEPS_POLICY, 7),
         (RESTORE_IS_LOCAL, 10),
-        (STATUS_IS_TRUE, 15),
+        (STATUS_IS_TRUE, 14),
     ] {
         let shortest = found.iter().find(|it| it.guarantee == guarantee);
         assert_eq!(shortest.map(|it| it.path.len()), Some(steps), "{guarantee}");

@@ -96,7 +96,7 @@ def project_frames() -> list[Frame]:
             place = (file, frame.f_lineno or 0, function, is_test_file(file))
             frames.append(Frame(*place, frame_id(frame), callees if frames else []))
             callees = []
-        elif package not in ("_pytest", "unittest", "asyncio"):
+        elif package not in ("_pytest", "unittest", "asyncio", "meridian_clock"):
             callees.append(frame_id(frame))
         frame = frame.f_back
     return limited(frames + started_by(threading.current_thread()))

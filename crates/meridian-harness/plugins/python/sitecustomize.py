@@ -29,6 +29,7 @@ PATCHES = {
     "grpc.aio._channel": ("meridian_grpc", "announce_requests"),
 }
 TRACED_MODULES = ("_pytest.config", *PATCHES) if IS_TRACED else ()
+CLOCK_MODULES: set[str] = set()
 
 
 def after_import(module: Any) -> None:
@@ -54,15 +55,20 @@ class ImportHook:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: Any = None
     ) -> ModuleSpec | None:
-        spec = PathFinder.find_spec(name, path) if name in self.MODULES else None
+        is_patched = name in self.MODULES or name in CLOCK_MODULES
+        spec = PathFinder.find_spec(name, path) if is_patched else None
         if spec is None:
             return None
         loader: Any = spec.loader
         execute = loader.exec_module
 
         def exec_module(module: Any) -> None:
-            execute(module)
-            if module.__name__ == name:
+            # The clock's patches are innermost, so they see the IDs that tracing adds to requests.
+            if module.__name__ == name and name in CLOCK_MODULES:
+                meridian_clock.load(module, execute)
+            else:
+                execute(module)
+            if module.__name__ == name and name in self.MODULES:
                 after_import(module)
 
         loader.exec_module = exec_module
@@ -83,6 +89,12 @@ def run_shadowed_sitecustomize() -> None:
 
 if IS_TRACED:
     import meridian_events  # noqa: F401  It reads the environment before a test can change that.
+
+if os.environ.get("MERIDIAN_CLOCK"):
+    import meridian_clock
+
+    if meridian_clock.install():
+        CLOCK_MODULES.update(meridian_clock.PATCHES)
 
 sys.meta_path.insert(0, ImportHook())
 run_shadowed_sitecustomize()

@@ -1,0 +1,85 @@
+"""Replaces functions of other modules, including those written in C."""
+
+from __future__ import annotations
+
+import functools
+import gc
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Container
+    from types import FrameType
+    from typing import Any
+
+
+class Builtin:
+    """Like a function in C, it does not become a method when a class stores it."""
+
+    __slots__ = ("__call__", "__dict__", "__weakref__")
+    __call__: Callable[..., Any]
+    __name__: str
+
+    def __init__(self, original: Any, function: Callable[..., Any], module: str) -> None:
+        self.__call__ = function
+        functools.update_wrapper(self, original)
+        self.__module__ = module
+
+    def __reduce__(self) -> str:
+        return self.__name__
+
+
+class ModuleProxy:
+    """A module with some other attributes, for one of the modules that import it."""
+
+    def __init__(self, module: Any, **attributes: Any) -> None:
+        self._module = module
+        vars(self).update(attributes)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._module, name)
+
+
+def set_attribute(owner: Any, name: str, value: Any) -> None:
+    """Also changes an immutable type. A subclass in its place would break exact type checks."""
+    try:
+        setattr(owner, name, value)
+    except TypeError:
+        gc.get_referents(vars(owner))[0][name] = value
+        (getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache)()
+
+
+def wrap(owner: Any, *names: str) -> Callable[[Callable[..., Any]], None]:
+    """Decorates the replacement of each function that exists. It gets the original first."""
+
+    def replace(name: str, wrapper: Callable[..., Any]) -> None:
+        original = getattr(owner, name)
+
+        @functools.wraps(original)
+        def call(*arguments: Any, **options: Any) -> Any:
+            return wrapper(original, *arguments, **options)
+
+        if isinstance(original, type(len)):
+            bound = functools.partial(wrapper, original)
+            setattr(owner, name, Builtin(original, bound, owner.__name__))
+        else:
+            set_attribute(owner, name, call)
+
+    def decorate(wrapper: Callable[..., Any]) -> None:
+        for name in names:
+            if hasattr(owner, name):
+                replace(name, wrapper)
+
+    return decorate
+
+
+def package_of(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__")).partition(".")[0]
+
+
+def caller(outside: Container[str] = ()) -> FrameType:
+    """The innermost frame that is neither in this package nor in one of those."""
+    frame = sys._getframe(1)
+    while frame.f_back and ((package := package_of(frame)) == __package__ or package in outside):
+        frame = frame.f_back
+    return frame

@@ -18,6 +18,7 @@ let hasWarned = false;
 
 /** @param {Record<string, unknown>} event */
 function writeEvent(event) {
+  if (!eventsFile) return;
   const line = JSON.stringify(event, (_, it) => (typeof it === "string" ? wellFormed(it) : it));
   try {
     const file = openSync(String(eventsFile), "a");

@@ -1,23 +1,40 @@
 // The entry point, for `node --require`. ../README.md has the protocol.
 //
 // Every Node process of the command loads this file, npm too. So it only watches for a test runner
-// or the AWS SDK, and loads the rest of the plugin when one appears.
+// or the AWS SDK, and loads the rest of the plugin when one appears. Only the clock starts at
+// once, since any program may set a timeout for a child that calls KMS.
 "use strict";
 
 const { AsyncResource } = require("node:async_hooks");
 const Module = require("node:module");
+const { isMainThread } = require("node:worker_threads");
 const { onAssignment, wrap } = require("./patch.cjs");
-const { eventsFile, isVersion3, parentTest, selectionFile } = require("./settings.cjs");
+const settings = require("./settings.cjs");
+
+const { clockDirectory, eventsFile, isVersion3, parentTest, selectionFile } = settings;
 
 const SDK_CLIENT =
   /\/@(smithy|aws-sdk)\/(smithy-client\/dist-cjs|core\/dist-cjs\/submodules\/client)\/index\.js$/;
 const JEST_PACKAGE =
   /^(.*\/(jest-circus|jest-runner|jest-runtime|@jest\/reporters))\/(build\/)?(index|runner)\.js$/;
+const LAUNCHER = /\/(npm|npx|pnpm|yarn|corepack|jest|vitest)(-cli)?(\.[cm]?js)?$/;
+
+function followClock() {
+  if (clockDirectory) require("./clock/event-loop.cjs").followClock(clockDirectory);
+}
+
+/** @returns {boolean} Whether this process usually leaves the application's code to others. */
+function isLauncher() {
+  const startsTestFiles = process.execArgv.includes("--test") && !process.env.NODE_TEST_CONTEXT;
+  return isMainThread && (startsTestFiles || LAUNCHER.test(process.argv[1] ?? ""));
+}
 
 function watchModules() {
   wrap(Module.prototype, "load", (load, module, [filename]) => {
     const result = load();
     const path = String(filename).replaceAll("\\", "/");
+    // A launcher runs a global setup itself, and jest may also run the tests.
+    if (SDK_CLIENT.test(path) || path.includes("/jest-environment-")) followClock();
     if (SDK_CLIENT.test(path)) require("./sdk.cjs").patchClient(module.exports);
     const jest = JEST_PACKAGE.exec(path);
     if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
@@ -58,7 +75,9 @@ function wrapNodeCommand() {
   if (PATH && !PATH.split(":").includes(directory)) process.env.PATH = `${directory}:${PATH}`;
 }
 
-if (eventsFile) {
+// The clock also has to know when a test ends.
+if (eventsFile || clockDirectory) {
+  if (!isLauncher()) followClock();
   if (!isVersion3) wrapNodeCommand();
   watchModules();
   if (parentTest === undefined) {

@@ -6,7 +6,7 @@ const { connectionErrors } = require("./category.cjs");
 const { takeRetryFile, writeEvent } = require("./events.cjs");
 const { onAssignment, wrap } = require("./patch.cjs");
 const { TestNode } = require("./selection.cjs");
-const { parentTest, realSetTimeout } = require("./settings.cjs");
+const { eventsFile, parentTest, realSetTimeout } = require("./settings.cjs");
 const { callSites, projectFrames } = require("./stack.cjs");
 const { currentContext } = require("./test-run.cjs");
 const { timeoutError, timeoutOf } = require("./timeout.cjs");
@@ -46,6 +46,7 @@ function isFirstSight(object) {
  * @param {any} exports Of the module that defines `Client`.
  */
 function patchClient(exports) {
+  if (!eventsFile) return;
   const prototype = exports?.Client?.prototype;
   if (typeof prototype?.send !== "function" || !isFirstSight(prototype)) return;
   recordCreators(exports);
@@ -187,6 +188,8 @@ function bypassFakeTimers(realm) {
 
 /**
  * Removes the SDK's default delay after an injected error. The application's own backoff is kept.
+ * The clock cannot replace this: in a replay in real time, or with an open database connection,
+ * the delay would exceed the test's timeout.
  * @param {any} config Of a client.
  */
 function skipBackoff(config) {

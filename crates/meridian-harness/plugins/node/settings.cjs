@@ -2,6 +2,7 @@
 "use strict";
 
 module.exports = {
+  clockDirectory: process.env.MERIDIAN_CLOCK,
   eventsFile: process.env.MERIDIAN_TEST_EVENTS,
   selectionFile: process.env.MERIDIAN_TEST_SELECTION,
   root: process.env.MERIDIAN_TEST_ROOT,

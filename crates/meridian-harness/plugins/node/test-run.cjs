@@ -20,6 +20,7 @@ const processes = new Set([process]);
 const unhandledErrors = new WeakMap();
 // Concurrent tests share the environment, so it has to follow the one whose code runs.
 const exportOnEveryCallback = createHook({ before: exportTestId });
+let startedCount = 0;
 
 /** One execution of a test, or of a hook that tests share. */
 class TestRun {
@@ -51,6 +52,7 @@ class TestRun {
    */
   enter(phase, fixture) {
     if (this.hasEnded || (phase === this.phase && fixture === this.fixture)) return;
+    if (!this.phase) startedCount += 1;
     this.phase = phase;
     this.fixture = fixture;
     running.add(this);
@@ -168,6 +170,11 @@ function currentContext() {
   return running.size === 1 ? { run: [...running][0] } : undefined;
 }
 
+/** @returns {number} How many tests and shared hooks have started. */
+function startedRuns() {
+  return startedCount;
+}
+
 /**
  * @param {string} hookKind Such as `beforeEach` or `after`.
  * @returns {Phase}
@@ -176,4 +183,4 @@ function phaseOfHook(hookKind) {
   return hookKind.startsWith("before") ? "setup" : "teardown";
 }
 
-module.exports = { TestRun, currentContext, phaseOfHook, processes };
+module.exports = { TestRun, currentContext, phaseOfHook, processes, startedRuns };

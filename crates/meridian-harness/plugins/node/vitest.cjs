@@ -19,6 +19,15 @@ const VERSIONS = [3, 4, 5];
 const runs = new Map();
 /** @type {Set<Task>} Those of them that have started. */
 const started = new Set();
+/** @type {{resolvingModules?: Set<string>} | undefined} */
+let workerState;
+
+/** @returns {boolean} Whether this worker may wait for the main process to compile a module. */
+function mayBeImporting() {
+  if (workerState) return Boolean(workerState.resolvingModules?.size);
+  // The VM pools have their runner in another context, where the plugin does not find it.
+  return Boolean(process.env.VITEST) && process.execArgv.includes("--experimental-vm-modules");
+}
 
 /**
  * Keeps vitest from starting a worker for a file without a selected test.
@@ -50,6 +59,7 @@ function patchRunner(runner) {
   const requireInVitest = createRequire(caller);
   if (!VERSIONS.includes(majorVersion(() => requireInVitest("vitest/package.json")))) return;
 
+  workerState = runner.workerState;
   wrap(runner, "importFile", (load, _, [path, source]) => {
     if (source !== "collect" || TestNode.ofFile(path).containsSelected()) return load();
     runner.config.passWithNoTests = true;
@@ -212,4 +222,4 @@ function end(test, outcome) {
   started.delete(test);
 }
 
-module.exports = { patchFileSearch, patchRunner };
+module.exports = { mayBeImporting, patchFileSearch, patchRunner };

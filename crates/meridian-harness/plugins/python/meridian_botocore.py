@@ -84,7 +84,11 @@ def read_timeout(url: str) -> Any:
 
 
 class WithoutBackoff:
-    """The module `time` or `asyncio` for a retry loop, which otherwise sleeps for seconds."""
+    """The module `time` or `asyncio` for a retry loop, which otherwise sleeps for seconds.
+
+    Skipping waits does not replace this. In emulated time the backoff outlasts a persistent error,
+    so the application's error handling would never run.
+    """
 
     def __init__(self, module: Any) -> None:
         self.module = module

@@ -17,8 +17,8 @@ pub struct Fault {
     pub effect: Effect,
     /// How often.
     pub when: When,
-    /// When it ends by itself, in milliseconds of the machine's own clock, not
-    /// of the cluster's, which may be moved. Without an end it lasts until it
+    /// When it ends by itself, in milliseconds of the emulated clock, which
+    /// `clock advance` does not move. Without an end it lasts until it
     /// is removed, as an operator who cuts a link by hand expects.
     pub ends_at_ms: Option<i64>,
 }

@@ -181,6 +181,11 @@ impl Faults {
         changes.flatten().min()
     }
 
+    /// When the next fault ends.
+    pub fn next_end_ms(&self, now_ms: i64) -> Option<i64> {
+        self.iter(now_ms).filter_map(|it| it.ends_at_ms).min()
+    }
+
     /// For another node.
     pub fn to_proto(&self, now_ms: i64) -> Vec<v1::Fault> {
         self.iter(now_ms)

@@ -24,6 +24,7 @@ mod link_effects;
 mod odds;
 mod profile;
 mod queue;
+mod quorum;
 mod region_index;
 mod replication;
 mod service;

@@ -9,7 +9,7 @@ use tonic::Request;
 use crate::call_failed::CallFailed;
 use crate::cluster::{CALL_TIMEOUT, Cluster, decoded};
 
-/// A verdict decrypts every ciphertext in every region.
+/// A verdict decrypts every ciphertext in every region, and a skip may rotate every key.
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Defines a method per chaos call.
@@ -48,6 +48,8 @@ chaos_calls! {
     list_faults: "ListFaults" ListFaultsRequest -> ListFaultsResponse within CALL_TIMEOUT;
     /// Moves the time of every region forward.
     advance_clock: "AdvanceClock" AdvanceClockRequest -> AdvanceClockResponse within CALL_TIMEOUT;
+    /// Lets time pass for the whole cluster.
+    skip_time: "SkipTime" SkipTimeRequest -> SkipTimeResponse within VERDICT_TIMEOUT;
     /// The time of every region.
     get_clock: "GetClock" GetClockRequest -> GetClockResponse within CALL_TIMEOUT;
     /// What the judge says of a cluster that records itself: waits for it to come

@@ -21,6 +21,9 @@ use tonic::{Extensions, Request, Status};
 use tower::ServiceExt as _;
 
 use crate::advice::advice;
+use crate::clock::CommandClock;
+use crate::key_set::KeySet;
+use crate::run_clock::RunClock;
 use crate::signing::Credentials;
 
 /// Where a client looks for a cluster by default: the address of `meridian up`.
@@ -56,6 +59,11 @@ pub struct Cluster {
     pub(crate) client_name: Option<&'static str>,
     pub(crate) retry_timeout: Duration,
     on_progress: fn(String),
+    pub(crate) clock: CommandClock,
+    pub(crate) skips_waits: bool,
+    pub(crate) run_clock: Option<Arc<RunClock>>,
+    /// What the last `Watch` knew when it was dropped.
+    pub(crate) last_watched: tokio::sync::watch::Sender<KeySet>,
 }
 
 impl Cluster {
@@ -88,6 +96,10 @@ impl Cluster {
             local_chaos: None,
             on_progress: drop,
             client_name: None,
+            clock: CommandClock::start(None),
+            skips_waits: false,
+            run_clock: None,
+            last_watched: Default::default(),
             retry_timeout: Duration::ZERO,
         })
     }

@@ -6,6 +6,8 @@ use meridian_analysis::key::{self, WatchedStatus, is_restoring, snapshot};
 use meridian_chaos::Fault;
 use meridian_proto::v1::{KeySetMaterial, KeySetState};
 
+use crate::waits::Wait;
+
 /// State of a material that encrypts.
 pub const CURRENT: &str = "CURRENT";
 /// State of a material that encrypted once.
@@ -24,13 +26,15 @@ pub const TRANSIENT_STATES: [&str; 2] = ["Creating", "Updating"];
 /// or that lacks the key has none.
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
-    states: BTreeMap<String, KeySetState>,
+    pub(crate) states: BTreeMap<String, KeySetState>,
     /// The last states of regions that have become unreachable, to show what changed meanwhile.
     outdated: BTreeMap<String, KeySetState>,
     /// The active faults, as of the last `Watch::with_faults`.
     pub faults: Vec<Fault>,
     /// Whether the cluster has listed them.
     pub knows_faults: bool,
+    /// What ends by itself in the regions, as of the same moment.
+    pub waits: Vec<Wait>,
 }
 
 impl KeySet {

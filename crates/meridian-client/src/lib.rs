@@ -5,6 +5,7 @@
 //!
 //! Nothing here prints, parses arguments or depends on the node.
 
+pub mod clock;
 pub mod import;
 pub mod key_aliases;
 pub mod key_inventory;
@@ -16,8 +17,10 @@ pub mod locate;
 pub mod material;
 pub mod request_log;
 pub mod retry;
+mod skip_waits;
 #[cfg(any(test, feature = "test-support"))]
 pub mod test_support;
+pub mod waits;
 pub mod watch;
 
 mod advice;
@@ -26,9 +29,11 @@ mod chaos;
 mod cluster;
 mod control;
 mod region;
+mod run_clock;
 mod signing;
 
 pub use advice::{Advice, advice};
 pub use call_failed::CallFailed;
 pub use cluster::{Cluster, DEFAULT_ENDPOINT, DEFAULT_REGIONS, LocalChaos};
 pub use region::Region;
+pub use run_clock::CLOCK_VARIABLE;

@@ -14,6 +14,7 @@ use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use tonic::{Extensions, Request, Status, Streaming};
 
 use crate::call_failed::CallFailed;
+use crate::clock::CommandClock;
 use crate::cluster::{CALL_TIMEOUT, Cluster, decoded};
 
 /// One region of a cluster, reached through the cluster's front door.
@@ -21,7 +22,7 @@ use crate::cluster::{CALL_TIMEOUT, Cluster, decoded};
 pub struct Region {
     name: String,
     metadata: MetadataValue<Ascii>,
-    cluster: Cluster,
+    pub(crate) cluster: Cluster,
     invocation_id: Option<MetadataValue<Ascii>>,
 }
 
@@ -67,6 +68,10 @@ impl Region {
         self.cluster.report_progress(activity);
     }
 
+    pub fn clock(&self) -> &CommandClock {
+        &self.cluster.clock
+    }
+
     /// How long a caller may retry one request. Each method here makes a single attempt.
     pub fn retry_timeout(&self) -> Duration {
         self.cluster.retry_timeout
@@ -81,7 +86,11 @@ impl Region {
 
     /// A client for the attempts of one request, which share an invocation ID as an SDK's do.
     pub fn for_one_request(&self) -> Region {
-        let id = MetadataValue::try_from(uuid::Uuid::new_v4().to_string());
+        let id = uuid::Uuid::new_v4().to_string();
+        if let Some(run) = &self.cluster.run_clock {
+            run.last_request.send_replace(id.clone());
+        }
+        let id = MetadataValue::try_from(id);
         Region {
             invocation_id: Some(id.expect("a UUID is ASCII")),
             ..self.clone()

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use meridian_crypto::{Entropy, OsEntropy};
 use meridian_kms::Request;
-use tokio::time::Instant;
 
 use crate::call_failed::CallFailed;
 use crate::region::Region;
@@ -38,7 +37,7 @@ impl Backoff {
 pub struct Attempts {
     /// The client to send each attempt with.
     pub region: Region,
-    started: Instant,
+    started: Duration,
     backoff: Backoff,
 }
 
@@ -46,19 +45,19 @@ impl Attempts {
     pub fn new(region: &Region) -> Self {
         Self {
             region: region.for_one_request(),
-            started: Instant::now(),
+            started: region.clock().elapsed(),
             backoff: Backoff::default(),
         }
     }
 
     /// Waits before the next attempt, or returns the error if the retry timeout has passed.
     pub async fn back_off(&mut self, failed: CallFailed) -> Result<(), CallFailed> {
-        let elapsed = self.started.elapsed();
+        let elapsed = self.region.clock().elapsed() - self.started;
         if elapsed >= self.region.retry_timeout() {
             return Err(failed);
         }
         self.region.report_progress(format!("retrying {failed}"));
-        self.backoff.sleep().await;
+        self.region.cluster.pause(self.backoff.next_delay()).await;
         Ok(())
     }
 }

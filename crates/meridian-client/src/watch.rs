@@ -4,7 +4,7 @@
 //! stream that ended, or a region that does not have the key yet, is opened
 //! again after a pause.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -15,8 +15,11 @@ use crate::key_set::KeySet;
 use crate::key_state;
 use crate::region::Region;
 use crate::retry::Backoff;
+use crate::skip_waits::SkipSteps;
+use crate::waits::Wait;
 use futures::future::join_all;
 use meridian_chaos::{At, Fault, with_alias_prefix};
+use meridian_kms::Timestamp;
 use meridian_proto::v1::{Calls, KeySetState, Keys, ListFaultsRequest};
 
 /// How long nothing may happen before a waiting user is told why.
@@ -75,6 +78,13 @@ impl Watch {
         }
     }
 
+    /// What the last watch of an interrupted workflow knew, with the current faults and waits.
+    pub async fn last_known(cluster: &Cluster) -> KeySet {
+        let mut watch = Watch::open(cluster, "", &[]);
+        watch.set = cluster.last_watched.borrow().clone();
+        watch.with_faults().await.clone()
+    }
+
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
     }
@@ -93,7 +103,37 @@ impl Watch {
         let faults = listed.unwrap_or_default().faults.into_iter();
         let faults = faults.filter_map(|it| Fault::from_proto(it, String::new(), 0).ok());
         self.set.faults = join_all(faults.map(|it| self.with_key_id(it))).await;
+        self.set.waits = self.waits().await.unwrap_or_default();
         &self.set
+    }
+
+    async fn waits(&self) -> Option<Vec<Wait>> {
+        // Most keys wait for nothing, and need no clock.
+        self.set
+            .states
+            .values()
+            .find_map(|it| Wait::of_key(it, Timestamp(0)))?;
+        let regions = tokio::time::timeout(QUIET, self.cluster.status())
+            .await
+            .ok()?
+            .ok()?;
+        let now = Timestamp::from_proto(&SystemTime::now().into());
+        let waits = regions.iter().filter_map(|it| {
+            Wait::of_key(self.set.at(&it.region)?, now.plus_ms(it.clock_offset_ms))
+        });
+        Some(waits.collect())
+    }
+
+    /// As [`changed`](Self::changed), but has time pass meanwhile if the command skips waits.
+    async fn next_change(&mut self) -> Result<RegionChange, CallFailed> {
+        let (mut steps, mut listen) = (SkipSteps::default(), Duration::ZERO);
+        while self.cluster.skips_waits || self.cluster.run_clock.is_some() {
+            if let Ok(change) = tokio::time::timeout(listen, self.changed()).await {
+                return change;
+            }
+            listen = steps.take(&self.cluster).await?;
+        }
+        self.changed().await
     }
 
     /// Replaces the alias in a fault's target with the key ID, because the streams have no aliases.
@@ -159,16 +199,24 @@ impl Watch {
         mut show: impl FnMut(WatchUpdate<'_>),
     ) -> Result<(), CallFailed> {
         while !done(&self.set) {
-            let change = match tokio::time::timeout(QUIET, self.changed()).await {
+            let change = match tokio::time::timeout(QUIET, self.next_change()).await {
                 Ok(change) => change?,
                 Err(_) => {
                     show(WatchUpdate::Quiet(self.with_faults().await));
-                    self.changed().await?
+                    self.next_change().await?
                 }
             };
             show(WatchUpdate::Change(&change));
         }
         Ok(())
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        self.cluster
+            .last_watched
+            .send_replace(std::mem::take(&mut self.set));
     }
 }
 
@@ -181,6 +229,7 @@ fn is_silence(failed: &CallFailed) -> bool {
 async fn follow(region: Region, key_id: String, news: mpsc::Sender<(String, News)>) {
     let send = |it: News| news.send((region.name().to_owned(), it));
     let mut backoff = Backoff::default();
+    let mut skips = region.clock().skipped.subscribe();
     while !news.is_closed() {
         let mut has_opened = false;
         let ended = async {
@@ -199,7 +248,10 @@ async fn follow(region: Region, key_id: String, news: mpsc::Sender<(String, News
         } else if let Err(failed) = ended {
             let _ = send(News::Lost(failed)).await;
         }
-        backoff.sleep().await;
+        tokio::select! {
+            () = backoff.sleep() => {}
+            Ok(()) = skips.changed() => {}
+        }
     }
 }
 

@@ -184,6 +184,7 @@ impl Replay<'_> {
     fn entry(&self, change: Change) -> Entry {
         Entry {
             at: self.at,
+            skipped_ms: None,
             leader: 0,
             change,
             rules: Rules::V4,

@@ -36,6 +36,7 @@ pub(crate) fn run(bytes: &[u8]) -> Option<()> {
             vault: &us.vault,
             entropy: &mut SeededEntropy::new(1),
             now: START,
+            ahead_of_clients_ms: 0,
             others: &[],
         });
         match planned {

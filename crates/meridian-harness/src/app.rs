@@ -16,6 +16,7 @@ pub(crate) mod project_file;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::skip_waits::SkipWaits;
 use crate::test_runner::Plugins;
 
 pub(crate) use capture::OutputTail;
@@ -43,6 +44,7 @@ pub struct AppOptions {
     pub records_keys: bool,
     /// A run without any call may pass.
     pub allow_no_calls: bool,
+    pub skip_waits: SkipWaits,
     pub output: Output,
     /// A service's output is otherwise only captured.
     pub shows_service_output: bool,

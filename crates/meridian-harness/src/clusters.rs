@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::FutureExt;
+use futures::future::OptionFuture;
 use meridian_emulators::reset::reset_others;
 use meridian_judge::call::BYSTANDER;
 use meridian_kms::{AccountId, RegionName};
 use meridian_node::{
-    CallInterceptor, ClusterSettings, Interception, RunningCluster, Snapshot, UpOptions, Verdict,
+    BeforeCall, CallInterceptor, ClusterSettings, EmulatedClock, Interception, RunningCluster,
+    Snapshot, UpOptions, Verdict,
 };
 use meridian_scenario::Scenario;
 use meridian_scenario::seed::{Authorization, Seed};
@@ -26,6 +28,7 @@ use crate::event::OnEvent;
 use crate::missed_faults::MissedFaults;
 use crate::role::RunRole;
 use crate::shared_faults::SharedFaults;
+use crate::skip_waits::{WaitSkipper, skip_until_converged};
 use crate::timeline::call_triggers::CallTriggers;
 use crate::tracer::Tracer;
 
@@ -70,6 +73,9 @@ pub(crate) struct Launcher {
     pub faults: Arc<Mutex<SharedFaults>>,
     pub triggers: Arc<CallTriggers>,
     pub tracer: Option<Arc<Tracer>>,
+    pub skipper: Option<Arc<WaitSkipper>>,
+    /// That of the shared cluster.
+    pub clock: EmulatedClock,
     pub missed_faults: Arc<MissedFaults>,
     pub on_event: OnEvent,
 }
@@ -252,9 +258,18 @@ impl Member {
     /// Also returns how often each kind of fault had an effect.
     pub async fn finish(
         &self,
-        timeout: Duration,
+        mut timeout: Duration,
+        skips_waits: bool,
     ) -> anyhow::Result<(Verdict, Vec<(&'static str, u64)>)> {
         let cluster = self.running.write().await.take().context(STOPPED)?;
+        if skips_waits {
+            let interceptor = cluster.interceptor();
+            let skip = skip_until_converged(&interceptor, timeout);
+            // real time: a region may not recover.
+            timeout = tokio::time::timeout(timeout, skip)
+                .await
+                .unwrap_or_default();
+        }
         let verdict = cluster.verdict(timeout).await;
         let effects = cluster.faults_struck().into_iter().collect();
         cluster.stop().await;
@@ -279,8 +294,11 @@ impl Launcher {
         // A start that failed has left its files, so the number is not unique.
         let directory = tempfile::tempdir_in(&self.directory)?.keep();
         let mut settings = self.settings.clone();
+        let clock = settings.clock.insert(self.clock.clone());
         if number > 0 {
             (settings.listen, settings.record) = (None, None);
+            *clock = EmulatedClock::default();
+            clock.set_client_skipped_ms(self.clock.client_skipped_ms());
         }
         let history = settings
             .record
@@ -331,6 +349,9 @@ impl Launcher {
             .boxed()
         }));
         self.faults.lock().await.add_cluster(connection).await?;
+        if let Some(skipper) = &self.skipper {
+            skipper.add_cluster(cluster.interceptor());
+        }
         let regions = cluster.regions().iter();
         Ok(Member {
             number,
@@ -363,7 +384,7 @@ impl Launcher {
 
     /// Otherwise the shared cluster's calls are intercepted only from the first lease on.
     fn intercepts_from_start(&self) -> bool {
-        !self.triggers.is_empty() || self.tracer.is_some()
+        !self.triggers.is_empty() || self.tracer.is_some() || self.skipper.is_some()
     }
 
     /// Shows the application's calls to the timeline and then to the tracer.
@@ -377,22 +398,49 @@ impl Launcher {
         if let Some(tracer) = &self.tracer {
             tracer.add_cluster(number, cluster.clone());
         }
-        cluster.before_each_call(Arc::new(move |call| {
+        let skipper = self
+            .skipper
+            .as_ref()
+            .map(Arc::downgrade)
+            .unwrap_or_default();
+        let on_message = {
+            let skipper = skipper.clone();
+            move |invocation: &str, sent| {
+                if let Some(skipper) = skipper.upgrade() {
+                    skipper.record_message(invocation, sent);
+                }
+            }
+        };
+        let before: BeforeCall = Arc::new(move |call| {
             let is_application = call.invocation.as_deref() != Some(BYSTANDER);
             if let Some(missed_faults) = missed_faults.upgrade().filter(|_| is_application) {
                 missed_faults.record_request(number);
             }
             let held = triggers.hold(number, &call);
             let tracer = tracer.as_ref().and_then(Weak::upgrade);
+            let skipper = skipper.upgrade().filter(|_| is_application);
             async move {
+                let request =
+                    OptionFuture::from(skipper.map(|it| it.open_request(number, &call))).await;
                 held.await;
-                match tracer.filter(|_| is_application) {
+                let mut interception = match tracer.filter(|_| is_application) {
                     Some(tracer) => tracer.intercept(number, call).await,
                     None => Interception::default(),
+                };
+                if let Some(request) = request {
+                    let after = interception.after.take();
+                    interception.after = Some(Box::new(|outcome| {
+                        request.finish(outcome.is_err());
+                        OptionFuture::from(after.map(|it| it(outcome)))
+                            .map(drop)
+                            .boxed()
+                    }));
                 }
+                interception
             }
             .boxed()
-        }));
+        });
+        cluster.before_each_call(before, Arc::new(on_message));
     }
 
     fn up_options(

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow};
 use meridian_client::{Cluster, Region};
 use meridian_kms::{KeyRef, Operation, Request, Response};
-use meridian_node::{CallInterceptor, RunningCluster};
+use meridian_node::{CallInterceptor, EmulatedClock, RunningCluster};
 use meridian_proto::v1::{AddFaultRequest, Fault};
 
 /// Clients for a cluster and, if it runs in this process, for its nodes.
@@ -16,6 +16,8 @@ pub struct Connection {
     pub(crate) client: Cluster,
     /// Direct access to a cluster in this process.
     pub(crate) local: Option<CallInterceptor>,
+    /// The clock of that cluster. For any other, it keeps real time.
+    pub(crate) clock: EmulatedClock,
     /// A client for each node's own port, by region and node ID.
     nodes: BTreeMap<(String, u64), Region>,
 }
@@ -26,6 +28,7 @@ impl Connection {
         Connection {
             client,
             local: None,
+            clock: EmulatedClock::default(),
             nodes: BTreeMap::new(),
         }
     }
@@ -49,6 +52,7 @@ impl Connection {
         Ok(Connection {
             client,
             local: Some(cluster.interceptor()),
+            clock: cluster.interceptor().clock().clone(),
             nodes,
         })
     }

@@ -11,6 +11,7 @@
 //! | an application | `runner.rs`, then `result.rs`; its environment: `app/`; its launcher: `app/launchers.rs` |
 //! | a run without requests | `diagnosis.rs` |
 //! | a service | `timeline/service.rs`, then `service.rs` in `meridian-analysis`; `--failover`: `commands/test/failover.rs` in `meridian` |
+//! | `--skip-waits` | `plugins/clock.md`, then `skip_waits.rs` |
 //! | `--role` | `role.rs` |
 //! | a cluster for each test | `clusters.rs` |
 //! | per-test requests and faults | `plugins/` reports tests and call sites from inside test runners, and `tracer.rs` matches them with requests |
@@ -41,10 +42,12 @@ mod plan;
 mod planned_faults;
 mod result;
 mod role;
+mod run_time;
 mod runner;
 mod seed_draft;
 mod service;
 mod shared_faults;
+mod skip_waits;
 mod test_faults;
 mod test_runner;
 mod timeline;
@@ -62,8 +65,10 @@ pub use interrupt::Interrupt;
 pub use plan::{Plan, Target};
 pub use result::{RunResult, Status, step_cases};
 pub use role::RoleUsage;
+pub use run_time::RunTime;
 pub use runner::run;
 pub use seed_draft::SeedDraft;
 pub use service::ServiceRun;
+pub use skip_waits::SkipWaits;
 pub use test_runner::{Plugins, install_python_plugins};
 pub use timeline::RunState;

@@ -12,6 +12,7 @@ use serde::Serialize;
 use crate::app::Exit;
 use crate::fault_results::FaultResult;
 use crate::histories::Histories;
+use crate::run_time::RunTime;
 use crate::service::ServiceRun;
 use crate::trace::Trace;
 use crate::traffic::Traffic;
@@ -45,6 +46,7 @@ pub struct RunResult {
     /// a test injected into a cluster that it did not use.
     pub steps: Vec<Case>,
     pub faults: Vec<FaultResult>,
+    pub time: RunTime,
     /// The scenario's keys with their IDs.
     pub keys: Vec<(String, String)>,
     /// Empty unless the run had plugins.

@@ -9,7 +9,8 @@ use std::time::Duration;
 use anyhow::Context;
 use futures::future::BoxFuture;
 use meridian_chaos::Profile;
-use meridian_node::ClusterSettings;
+use meridian_client::CLOCK_VARIABLE;
+use meridian_node::{ClusterSettings, EmulatedClock};
 use meridian_scenario::action::Heal;
 use meridian_scenario::outcome::{Driver, Fired};
 use meridian_scenario::{ScenarioResult, StepRecord};
@@ -31,10 +32,13 @@ use crate::missed_faults::MissedFaults;
 use crate::plan::{Plan, Target};
 use crate::result::{RunResult, step_cases};
 use crate::role::RunRole;
+use crate::run_time::RunTime;
 use crate::service::request_recorder::RequestRecorder;
 use crate::service::{self, ServiceRun};
 use crate::shared_faults::SharedFaults;
-use crate::test_runner::{Plugins, RunnerFiles, install_python_plugins};
+use crate::skip_waits::SkipWaits;
+use crate::skip_waits::server::ClockServer;
+use crate::test_runner::{Plugins, RunnerFiles, install_node_plugins, install_python_plugins};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
 use crate::trace::Trace;
 use crate::tracer::Tracer;
@@ -182,7 +186,12 @@ impl Runner<'_> {
         original_limits();
         meridian_node::keep_hard_core_limit();
         let directory = tempfile::tempdir().context("creating a temporary directory")?;
-        let tracer = self.tracer(directory.path()).await?;
+        let (clock, skip_waits) = (EmulatedClock::default(), self.plan.app.skip_waits);
+        let tracer = self.tracer(directory.path(), &clock).await?;
+        let clock_server = (skip_waits != SkipWaits::Never)
+            .then(|| ClockServer::start(skip_waits, clock.clone()))
+            .transpose()?;
+        let skipper = clock_server.as_ref().map(|it| it.skipper.clone());
         let traffic = Arc::new(TrafficRecorder::new(
             self.plan.app.records_keys,
             self.service_requests.clone(),
@@ -200,6 +209,8 @@ impl Runner<'_> {
             faults: self.faults.clone(),
             triggers: self.triggers.clone(),
             tracer: tracer.clone(),
+            skipper: skipper.clone(),
+            clock,
             missed_faults: self.missed_faults.clone(),
             on_event: self.control.on_event.clone(),
         });
@@ -212,6 +223,12 @@ impl Runner<'_> {
             if let Some(tracer) = &tracer {
                 tracer.add_to(&mut env);
             }
+            let _node_plugins = (skipper.is_some() && tracer.is_none())
+                .then(|| install_node_plugins(&mut env))
+                .transpose()?;
+            if let Some(server) = &clock_server {
+                env.insert(CLOCK_VARIABLE, &server.directory.path().to_string_lossy());
+            }
             let stalled = async {
                 match &tracer {
                     Some(tracer) => tracer.poll(self.plan.app.stall_limit).await,
@@ -221,7 +238,7 @@ impl Runner<'_> {
             let timeline = self
                 .run_timeline(env, Some(&clusters), held, stalled)
                 .await?;
-            drop(server);
+            drop((server, clock_server));
             let trace = tracer.as_ref().map(|it| it.finish()).unwrap_or_default();
             let requests = self.control.interrupt.count().min(1);
             let isolate_plugin_loaded = has_loaded(directory.path());
@@ -235,6 +252,17 @@ impl Runner<'_> {
                 &self.launchers,
                 isolate_plugin_loaded,
             );
+            let time = &mut result.time;
+            if let Some(skipper) = &skipper {
+                (time.skipped_for_reads_ms, time.has_plugin) =
+                    (skipper.skipped_for_reads_ms(), skipper.has_plugin());
+            } else if result.service.is_none() {
+                time.waited_ms = result.traffic.waited_ms;
+            }
+            if skip_waits == SkipWaits::All {
+                let time_limit_ms = self.plan.scenario.time_limit.ms().unsigned_abs();
+                result.setup_warnings.extend(time.warnings(time_limit_ms));
+            }
             if result.command_failure().is_some() && !self.plan.app.isolate_tests {
                 result.setup_warnings.extend(moto_warning);
             }
@@ -258,7 +286,11 @@ impl Runner<'_> {
     }
 
     /// Nothing unless the run records a trace.
-    async fn tracer(&self, directory: &Path) -> anyhow::Result<Option<Arc<Tracer>>> {
+    async fn tracer(
+        &self,
+        directory: &Path,
+        clock: &EmulatedClock,
+    ) -> anyhow::Result<Option<Arc<Tracer>>> {
         let scenario = &self.plan.scenario;
         let plugins = match &self.plan.app.plugins {
             Some(given) => given.clone(),
@@ -269,7 +301,12 @@ impl Runner<'_> {
             None => return Ok(None),
         };
         let files = RunnerFiles::create(directory, &scenario.tests)?;
-        Ok(Some(Tracer::new(&scenario.test_faults, files, plugins)))
+        Ok(Some(Tracer::new(
+            &scenario.test_faults,
+            files,
+            plugins,
+            clock.clone(),
+        )))
     }
 
     /// Gives up on `work` when there have been more than `requests` requests to stop.
@@ -336,8 +373,9 @@ impl Runner<'_> {
             env: Arc::new(env),
             launchers: self.launchers.clone(),
         };
+        let work = context.shared.clock.work().clone();
         let timeline = Timeline::new(self.plan, self.control, context, clusters);
-        let timeline = timeline.run(held, stalled).await;
+        let timeline = work.track(timeline.run(held, stalled)).await;
         let mut faults = self.faults.lock().await;
         match self.earlier_profile {
             Some(profile) => {
@@ -384,7 +422,8 @@ impl Runner<'_> {
             (0, false) => SCENARIO_CONVERGENCE_TIMEOUT,
         };
         let members = clusters.members().await;
-        let finished = members.iter().map(|member| member.finish(timeout));
+        let skips = self.plan.app.skip_waits != SkipWaits::Never;
+        let finished = members.iter().map(|member| member.finish(timeout, skips));
         let mut outcome = self.outcome(&timeline);
         let mut effects = BTreeMap::new();
         for (verdict, counts) in futures::future::try_join_all(finished).await? {
@@ -476,7 +515,14 @@ impl Runner<'_> {
         }
         steps.extend(missed.failures());
         let keys = bindings.key_ids();
+        let emulated_ms = timeline.ended_ms.unsigned_abs();
         RunResult {
+            time: RunTime {
+                real_ms: emulated_ms.saturating_sub(timeline.skipped_ms),
+                emulated_ms,
+                skipped_ms: timeline.skipped_ms,
+                ..RunTime::default()
+            },
             faults: evidence.results(),
             limits: [
                 limits::cases(&scenario.limits, &analysis.application, service_result),

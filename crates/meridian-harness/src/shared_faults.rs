@@ -2,7 +2,6 @@
 //! including one that starts or is reset later.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
 
 use meridian_chaos::{Effect, Profile};
 use meridian_proto::v1::{
@@ -19,8 +18,8 @@ pub(crate) struct SharedFaults {
     /// Others use the cluster too, so `heal: all` ends only the faults of this run.
     pub keeps_foreign_faults: bool,
     profile: Option<Profile>,
-    /// Each with the time at which it began.
-    faults: Vec<(Fault, Instant)>,
+    /// Each with the time at which it began, by the first cluster's clock.
+    faults: Vec<(Fault, i64)>,
     /// By whether sessions were kept.
     advanced_seconds: BTreeMap<bool, u64>,
 }
@@ -50,7 +49,7 @@ impl SharedFaults {
             set_profile(cluster, profile).await?;
         }
         for (fault, began) in &self.faults {
-            let elapsed_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+            let elapsed_ms = self.clusters[0].clock.elapsed_ms().abs_diff(*began);
             let duration_ms = fault.duration_ms.map(|ms| ms.saturating_sub(elapsed_ms));
             if duration_ms != Some(0) {
                 let remaining = Fault {
@@ -68,7 +67,7 @@ impl SharedFaults {
             // It happens once, to a key that the other clusters may not have.
             return self.clusters[0].add_fault(fault).await;
         }
-        let began = Instant::now();
+        let began = self.clusters[0].clock.elapsed_ms();
         for cluster in &self.clusters {
             cluster.add_fault(fault.clone()).await?;
         }

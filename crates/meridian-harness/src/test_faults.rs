@@ -1,11 +1,11 @@
 //! Decides which attempts are in the scope of a test fault, and when it ends. The node applies it.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use meridian_chaos::{At, Effect, Fault, Service};
 use meridian_kms::Region;
-use meridian_node::Injection;
+use meridian_node::{EmulatedClock, Injection};
 use meridian_scenario::planned_fault::{
     FaultScope, OUTAGE_ATTEMPTS, PlannedAction, PlannedFault, SDK_ATTEMPTS,
 };
@@ -31,7 +31,8 @@ pub(crate) struct ActiveFault {
     /// The index of the request at which it began.
     pub trigger: usize,
     pub is_over: bool,
-    began: Instant,
+    clock: EmulatedClock,
+    began: Duration,
     /// The region before that request.
     earlier_state: Option<Arc<Region>>,
     /// The requests that count towards `until`, or that an outage has refused in a row.
@@ -39,7 +40,7 @@ pub(crate) struct ActiveFault {
     /// All requests that an outage has refused.
     refused: usize,
     /// When the requests that a quota has admitted are paid for.
-    quota_used_until: Instant,
+    quota_used_until: Duration,
 }
 
 impl ActiveFault {
@@ -48,6 +49,7 @@ impl ActiveFault {
         planned: PlannedFault,
         trigger: usize,
         state: Option<Arc<Region>>,
+        clock: EmulatedClock,
     ) -> ActiveFault {
         let scoped = match &planned.action {
             PlannedAction::Inject(fault) if planned.scope != FaultScope::Cluster => {
@@ -62,15 +64,21 @@ impl ActiveFault {
             attempts: 0,
             trigger,
             is_over: false,
-            began: Instant::now(),
+            began: clock.elapsed(),
             earlier_state: state,
             counted: 0,
             refused: 0,
-            quota_used_until: Instant::now(),
+            quota_used_until: clock.elapsed(),
+            clock,
         }
     }
 
     pub fn has_expired(&self) -> bool {
+        self.ends_at().is_some_and(|it| it <= self.clock.elapsed())
+    }
+
+    /// When it ends if no request arrives.
+    pub fn ends_at(&self) -> Option<Duration> {
         let lasting = self
             .planned
             .end
@@ -78,7 +86,9 @@ impl ActiveFault {
             .map(|it| Duration::from_millis(it.ms().unsigned_abs()));
         let has_attempts_left = matches!(self.planned.scope, FaultScope::Attempts(_))
             && self.attempts < SDK_ATTEMPTS as u64;
-        !has_attempts_left && lasting.is_some_and(|it| self.began.elapsed() >= it)
+        lasting
+            .filter(|_| !has_attempts_left)
+            .map(|it| self.began + it)
     }
 
     /// Whether a closed connection stands in for silence, because a plugin makes a timeout of it.
@@ -162,7 +172,7 @@ impl ActiveFault {
 
     /// A token bucket that holds the requests of one second.
     fn admits(&mut self, per_second: u32) -> bool {
-        let (now, second) = (Instant::now(), Duration::from_secs(1));
+        let (now, second) = (self.clock.elapsed(), Duration::from_secs(1));
         let used_until = self.quota_used_until.max(now) + second / per_second;
         let admits = used_until <= now + second;
         if admits {
@@ -195,11 +205,12 @@ impl ActiveFault {
         if request.attempts.len() > 1 {
             let attempts = request.attempts.len();
             self.is_over = attempts > self.planned.end.attempts
-                || (attempts > OUTAGE_ATTEMPTS && self.began.elapsed() > RETRY_TIME_MAX);
+                || (attempts > OUTAGE_ATTEMPTS
+                    && self.clock.elapsed() > self.began + RETRY_TIME_MAX);
             return !self.is_over;
         }
         (self.counted, self.refused) = (self.counted + 1, self.refused + 1);
-        let may_end = is_brief || self.began.elapsed() >= OUTAGE_TIME;
+        let may_end = is_brief || self.clock.elapsed() >= self.began + OUTAGE_TIME;
         self.is_over =
             self.counted > OUTAGE_REQUESTS || may_end && self.refused > BRIEF_OUTAGE_REQUESTS;
         !self.is_over
@@ -219,11 +230,18 @@ mod tests {
     fn affected(mut fault: Value, attempts: &[&str]) -> String {
         (fault["region"], fault["operation"]) = (json!("us-test-1"), json!("Encrypt"));
         let fault: meridian_scenario::TestFault = serde_json::from_value(fault).unwrap();
-        let mut fault = ActiveFault::begin("a".into(), (&fault).into(), 0, None);
+        let mut fault = ActiveFault::begin(
+            "a".into(),
+            (&fault).into(),
+            0,
+            None,
+            EmulatedClock::default(),
+        );
         let mut builder = TraceBuilder::default();
         let apply = |attempt: &&str| {
             let words: Vec<&str> = attempt.split(' ').collect();
             let index = builder.add_attempt(&ArrivingCall {
+                digest: None,
                 region: format!("{}-test-1", words[0]).parse().unwrap(),
                 operation: words[1].into(),
                 key: None,

@@ -16,6 +16,7 @@ use crate::test_runner::tail::Tail;
 pub(crate) use event::{Outcome, TestEvent};
 use go_log::GoLog;
 use libtest_log::LibtestLog;
+pub(crate) use plugins::install_node_plugins;
 pub use plugins::{Plugins, install_python_plugins};
 
 /// The files through which one run talks with its plugins.

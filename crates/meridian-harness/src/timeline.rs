@@ -1,5 +1,5 @@
-//! Runs the timeline of a scenario and its application in real time. `meridian-scenario` says what
-//! is due; this module starts it and reports how it ended.
+//! Runs the timeline of a scenario and its application by the cluster's clock. `meridian-scenario`
+//! says what is due; this module starts it and reports how it ended.
 
 pub(crate) mod call_triggers;
 mod calls;
@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::bail;
 use meridian_analysis::service::ProbeSample;
+use meridian_node::{EmulatedClock, TimerKind, WorkGuard};
 use meridian_scenario::service::Service;
 use meridian_scenario::{CallEnd, Due, Ending, LimitKind, Performance, StepRecord, Task};
 use tokio::sync::{mpsc, oneshot};
@@ -47,6 +48,7 @@ pub(crate) struct TimelineResult {
     pub output: Option<String>,
     pub began_ms: i64,
     pub ended_ms: i64,
+    pub skipped_ms: u64,
     /// The moment of `began_ms`.
     pub zero: Instant,
     pub probes: Vec<ProbeSample>,
@@ -61,8 +63,12 @@ pub(crate) struct Timeline<'a> {
     /// The clusters that the run has started, if it has.
     clusters: Option<&'a Clusters>,
     schedule: Performance,
-    clock: Instant,
-    tasks: JoinSet<(u64, Ending)>,
+    clock: EmulatedClock,
+    /// The start by that clock, what it had skipped by then, and the start in real time.
+    start: Duration,
+    skipped_before: Duration,
+    real_start: Instant,
+    tasks: JoinSet<(u64, Ending, WorkGuard)>,
     keys: KeyWatcher,
     held_calls: Vec<HeldCall>,
     /// By the name of the step.
@@ -87,13 +93,18 @@ impl<'a> Timeline<'a> {
         context: TaskContext,
         clusters: Option<&'a Clusters>,
     ) -> Timeline<'a> {
+        let clock = context.shared.clock.clone();
         Timeline {
             plan,
             control,
             context,
             clusters,
             schedule: Performance::new(plan.scenario.clone()),
-            clock: Instant::now(),
+            start: clock.elapsed(),
+            skipped_before: clock.jumped(),
+            // real time: for the probes of a service, and the progress line.
+            real_start: Instant::now(),
+            clock,
             tasks: JoinSet::new(),
             keys: KeyWatcher::new(&plan.scenario),
             held_calls: Vec::new(),
@@ -156,6 +167,7 @@ impl<'a> Timeline<'a> {
         done?;
         let (began_ms, ended_ms) = (self.schedule.zero_ms(), self.now_ms());
         let zero = self.instant(began_ms.unwrap_or(ended_ms));
+        let skipped_ms = self.skipped_ms().unsigned_abs();
         let (mut steps, setup_error) = self.schedule.into_records();
         if self.plan.scenario.service.is_some() && setup_error.is_none() {
             self.exit = Some(match self.exit {
@@ -175,6 +187,7 @@ impl<'a> Timeline<'a> {
             output: self.output.and_then(|it| it.text()),
             began_ms: began_ms.unwrap_or_default(),
             ended_ms,
+            skipped_ms,
         })
     }
 
@@ -186,10 +199,12 @@ impl<'a> Timeline<'a> {
         self.keys.open_streams(&self.context).await;
         let service = self.plan.scenario.service.as_ref();
         let mut changes = self.context.state.changes();
+        let mut before_jump = self.clock.before_jump();
         loop {
             changes.mark_unchanged();
             let was_in_setup = self.schedule.zero_ms().is_none();
             let now_ms = self.now_ms();
+            self.schedule.set_skipped_ms(self.skipped_ms());
             let due = self.keys.due(&self.context, &mut self.schedule, now_ms);
             if let Some(clusters) = self.clusters.filter(|_| was_in_setup) {
                 // Creating the initial keys does not count against the quotas.
@@ -227,11 +242,14 @@ impl<'a> Timeline<'a> {
                 continue;
             }
             let next_ms = self.schedule.next_time().or(end_ms).unwrap_or_default();
-            let next = self.instant(next_ms);
-            let next = next.min(Instant::now() + KeyWatcher::interval(&self.schedule));
+            let pause = Duration::from_millis((next_ms - now_ms).max(0).unsigned_abs());
+            let pause = pause.min(KeyWatcher::interval(&self.schedule));
+            let next_step = self.schedule.next_step_time().or(end_ms);
+            let next_step =
+                next_step.map(|ms| self.start + Duration::from_millis(ms.unsigned_abs()));
             tokio::select! {
                 Some(ended) = self.tasks.join_next() => {
-                    let (id, ending) = ended?;
+                    let (id, ending, _work) = ended?;
                     self.before_app.remove(&id);
                     self.schedule.ended(id, self.now_ms(), ending);
                 }
@@ -250,7 +268,10 @@ impl<'a> Timeline<'a> {
                     self.held_calls.push(call);
                 }
                 Ok(()) = changes.changed(), if self.schedule.is_watching() => {}
-                () = tokio::time::sleep_until(next.into()) => {}
+                () = self.clock.sleep_until(next_step, TimerKind::Deadline) => {}
+                Ok(()) = before_jump.changed() => {}
+                // real time: polls the keys, and watches the time limit.
+                () = tokio::time::sleep(pause) => {}
             }
         }
     }
@@ -267,7 +288,8 @@ impl<'a> Timeline<'a> {
         for Due { id, step, task } in due {
             if !matches!(task, Task::Run(_)) {
                 let (context, trigger) = (self.context.clone(), self.triggers.get(&step).copied());
-                let task = async move { (id, context.run(task, trigger).await) };
+                let work = self.clock.work().begin();
+                let task = async move { (id, context.run(task, trigger).await, work) };
                 self.tasks.spawn(task);
             }
         }
@@ -285,8 +307,7 @@ impl<'a> Timeline<'a> {
     fn publish_progress(&self) {
         let progress = self.schedule.progress();
         let next_ms = progress.until_ms.zip(self.schedule.zero_ms());
-        let next_ms = next_ms.map(|(until, zero)| (zero + until).unsigned_abs());
-        let next = next_ms.map(|ms| self.clock + Duration::from_millis(ms));
+        let next = next_ms.map(|(until, zero)| self.instant(zero + until - self.skipped_ms()));
         self.control.state.set_progress(progress, next);
     }
 
@@ -378,10 +399,14 @@ impl<'a> Timeline<'a> {
     }
 
     fn instant(&self, ms: i64) -> Instant {
-        self.clock + Duration::from_millis(ms.max(0).unsigned_abs())
+        self.real_start + Duration::from_millis(ms.max(0).unsigned_abs())
     }
 
     fn now_ms(&self) -> i64 {
-        i64::try_from(self.clock.elapsed().as_millis()).unwrap_or(i64::MAX)
+        i64::try_from((self.clock.elapsed() - self.start).as_millis()).unwrap_or(i64::MAX)
+    }
+
+    fn skipped_ms(&self) -> i64 {
+        i64::try_from((self.clock.jumped() - self.skipped_before).as_millis()).unwrap_or(i64::MAX)
     }
 }

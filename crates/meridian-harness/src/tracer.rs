@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
 use meridian_kms::{KeyRef, Operation, RegionName};
-use meridian_node::{ArrivingCall, CallInterceptor, CallOutcome, Injection, Interception};
+use meridian_node::{
+    ArrivingCall, CallInterceptor, CallOutcome, EmulatedClock, Injection, Interception, TimerKind,
+};
 use meridian_proto::v1::fault::{At, Effect};
 use meridian_scenario::planned_fault::{FaultScope, PlannedAction, PlannedFault};
 use meridian_scenario::{CallCounter, TestFault};
@@ -35,6 +37,7 @@ pub(crate) struct Tracer {
 }
 
 struct State {
+    clock: EmulatedClock,
     files: RunnerFiles,
     builder: TraceBuilder,
     /// The faults that have not begun, by their index, each with the calls that it has counted.
@@ -60,10 +63,16 @@ enum Change {
 }
 
 impl Tracer {
-    pub fn new(faults: &[TestFault], files: RunnerFiles, plugins: Arc<Plugins>) -> Arc<Tracer> {
+    pub fn new(
+        faults: &[TestFault],
+        files: RunnerFiles,
+        plugins: Arc<Plugins>,
+        clock: EmulatedClock,
+    ) -> Arc<Tracer> {
         let mut builder = TraceBuilder::new(files.root.clone());
         builder.trace.triggers = vec![None; faults.len()];
         let state = Mutex::new(State {
+            clock,
             files,
             builder,
             waiting: faults
@@ -73,6 +82,7 @@ impl Tracer {
                 .collect(),
             active: BTreeMap::new(),
             clusters: BTreeMap::new(),
+            // real time: for the stall limit.
             last_progress: Instant::now(),
         });
         let changing = tokio::sync::Mutex::default();
@@ -96,10 +106,24 @@ impl Tracer {
     /// Ends each fault with its test or its time, also if no further call arrives. Returns only if
     /// the command makes no progress for `stall_limit`.
     pub async fn poll(&self, stall_limit: Option<Duration>) {
+        let clock = self.state().clock.clone();
+        let mut before_jump = clock.before_jump();
         while stall_limit.is_none_or(|it| self.state().last_progress.elapsed() < it) {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            let next_end = self
+                .state()
+                .active
+                .values()
+                .filter_map(|it| it.0.ends_at())
+                .min();
+            tokio::select! {
+                // real time: polls the events file.
+                () = tokio::time::sleep(POLL_INTERVAL) => {}
+                () = clock.sleep_until(next_end, TimerKind::Deadline) => {}
+                Ok(()) = before_jump.changed() => {}
+            }
             let _changing = self.changing.lock().await;
             let changes = self.state().catch_up();
+            let _work = (!changes.is_empty()).then(|| clock.work().begin());
             self.carry_out(changes).await;
         }
     }
@@ -199,6 +223,7 @@ impl State {
     fn catch_up(&mut self) -> Vec<Change> {
         for event in self.files.new_events() {
             if !matches!(event, TestEvent::Call { .. }) {
+                // real time: for the stall limit.
                 self.last_progress = Instant::now();
             }
             self.builder.add_event(event);
@@ -268,6 +293,7 @@ impl State {
                 let is_endless = matches!(scope, FaultScope::SameList | FaultScope::LaterUses)
                     || matches!(fault.planned.action, PlannedAction::Operator(_));
                 if !is_endless {
+                    // real time: for the stall limit.
                     self.last_progress = Instant::now();
                 }
             }
@@ -292,7 +318,13 @@ impl State {
         for (index, (fault, _)) in due {
             trace.triggers[index] = Some(trigger);
             let state = cluster.state_of(&request.region);
-            let fault = ActiveFault::begin(fault_id(index), (&fault).into(), trigger, state);
+            let fault = ActiveFault::begin(
+                fault_id(index),
+                (&fault).into(),
+                trigger,
+                state,
+                self.clock.clone(),
+            );
             match &fault.scoped {
                 Some(scoped) => cluster.scoped_fault_began(scoped),
                 None => {

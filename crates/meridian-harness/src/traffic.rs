@@ -9,6 +9,7 @@ use meridian_node::{RequestListener, RequestRecord};
 
 use crate::role::RoleUsage;
 use crate::service::request_recorder::RequestRecorder;
+use crate::skip_waits::repeated_reads::{Read, RepeatedReads};
 
 /// Distinct services and rejections that are counted. Clients choose their names.
 const KINDS_MAX: usize = 16;
@@ -29,6 +30,24 @@ pub(crate) struct Traffic {
     pub key_requests: Vec<KeyRequest>,
     /// The variable through which the SDK of a request would have loaded a plugin.
     pub plugin_variable: Option<&'static str>,
+    /// The time before polls, and before the ends of streams.
+    pub waited_ms: u64,
+    reads: RepeatedReads,
+    last_request_ms: Option<i64>,
+}
+
+impl Traffic {
+    fn add_wait_before(&mut self, request: &RequestRecord) {
+        let read = Read::of_record(request);
+        let is_wait =
+            self.reads.begin(read.as_ref()).is_some() || request.operation == "WatchKeySet";
+        self.reads.finish(read.as_ref(), request.has_failed());
+        let last_ms = self
+            .last_request_ms
+            .replace(request.time_ms)
+            .filter(|_| is_wait);
+        self.waited_ms += last_ms.map_or(0, |it| it.abs_diff(request.time_ms));
+    }
 }
 
 /// Why a request reached no region.
@@ -122,6 +141,7 @@ impl RequestListener for TrafficRecorder {
         if let Some(service) = &self.service {
             service.add(request.clone().into(), 0);
         }
+        self.traffic().add_wait_before(request);
         let caller = request.caller.as_deref();
         self.traffic().role_usage.add(caller, &request.operation);
         self.traffic().has_watched_keys |= request.operation == "WatchKeySet";

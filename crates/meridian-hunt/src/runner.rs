@@ -12,7 +12,7 @@ use futures::future::LocalBoxFuture;
 use meridian_analysis::Application;
 use meridian_harness::app::{Exit, Output, run_shell};
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
-use meridian_harness::{Control, Interrupted, Plan, Plugins, Status, advice};
+use meridian_harness::{Control, Interrupted, Plan, Plugins, RunTime, SkipWaits, Status, advice};
 use meridian_scenario::TestFault;
 
 use crate::suite::TestId;
@@ -30,6 +30,7 @@ pub struct RunRequest {
     pub faults: Vec<TestFault>,
     pub time_limit: Duration,
     pub stall_limit: Option<Duration>,
+    pub skip_waits: SkipWaits,
 }
 
 /// All that the search needs of processes and of the clock.
@@ -58,6 +59,7 @@ pub struct Run {
     /// The end of what the command wrote.
     pub output: String,
     pub took: Duration,
+    pub time: RunTime,
     /// The likely causes, if it made no call.
     pub no_calls_causes: Vec<String>,
     pub setup_warnings: Vec<String>,
@@ -99,6 +101,7 @@ impl<'a> Runner<'a> {
             faults,
             time_limit,
             stall_limit,
+            skip_waits,
         } = request;
         let began = Instant::now();
         let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
@@ -118,6 +121,7 @@ impl<'a> Runner<'a> {
         plan.set_time_limit(time_limit);
         (plan.scenario.tests, plan.scenario.test_faults) = (tests, faults);
         (plan.app.output, plan.app.stall_limit) = (output, stall_limit);
+        plan.app.skip_waits = skip_waits;
         let result = meridian_harness::run(&plan, self.control).await?;
         if result.status() == Status::Interrupted {
             return Err(Interrupted.into());
@@ -138,6 +142,7 @@ impl<'a> Runner<'a> {
             exit: result.exit,
             output: read_output()?,
             took: began.elapsed(),
+            time: result.time,
             trace: result.trace,
             application: result.application,
         })

@@ -1,6 +1,7 @@
 //! The hunt itself: the calm run, then runs with faults until the plan or the budget is used up.
 
 mod cached_errors;
+mod calm_run;
 mod control;
 mod record;
 #[cfg(test)]
@@ -23,7 +24,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt};
 use meridian_harness::app::Exit;
 use meridian_harness::trace::balance::Balance;
-use meridian_harness::{Control, advice};
+use meridian_harness::{Control, SkipWaits, advice};
 use meridian_scenario::{TestEffect, TestFault};
 
 use crate::baseline::Baseline;
@@ -90,6 +91,7 @@ struct Search<'a> {
     options: &'a Options<'a>,
     executor: &'a dyn RunExecutor,
     calm: Run,
+    skip_waits: SkipWaits,
     suite: Suite,
     progress: RefCell<Progress>,
 }
@@ -127,13 +129,12 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
 }
 
 async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Result<Report> {
-    let calm = executor.run(RunRequest {
-        tests: Vec::new(),
-        faults: Vec::new(),
-        time_limit: CALM_TIME_LIMIT.max(options.budget),
-        stall_limit: None,
-    });
-    let calm = calm.await?;
+    let time_limit = CALM_TIME_LIMIT.max(options.budget);
+    let calm_run::CalmRun {
+        run: calm,
+        skip_waits,
+        note,
+    } = calm_run::run(executor, options.plan.app.skip_waits, time_limit).await?;
     check_calm(&calm, options)?;
     (options.on_event)(Event::CalmRun {
         tests: calm.trace.tests.len(),
@@ -158,9 +159,11 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         options,
         executor,
         calm,
+        skip_waits,
         suite,
         progress,
     };
+    note.into_iter().for_each(|it| search.note(it));
     let failing_tests = search.leave_out_failing_tests();
     if let Some(variable) = search.calm.lost_plugin {
         search.note(format!(
@@ -333,6 +336,7 @@ impl Search<'_> {
             faults,
             time_limit: time_limit.min(overtime),
             stall_limit: Some(stall_limit),
+            skip_waits: self.skip_waits,
         });
         run.await.map(Some)
     }

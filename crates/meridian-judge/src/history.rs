@@ -317,6 +317,9 @@ impl HistoryEvent {
     /// The oldest version of the history format that has this event.
     pub fn format_version(&self) -> u32 {
         match self {
+            HistoryEvent::Saw { key, .. } if key.rotation_ends.or(key.creating_until).is_some() => {
+                5
+            }
             HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } => 4,
             HistoryEvent::RegionAdded { .. }
             | HistoryEvent::Reset { .. }

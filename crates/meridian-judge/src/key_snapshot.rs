@@ -42,6 +42,12 @@ pub struct KeySnapshot {
     pub materials: Vec<MaterialSnapshot>,
     /// The material that a rotation under way leads to, if it has one, and its members.
     pub rotation: Option<(Option<MaterialId>, VecMap<RegionName, Version>)>,
+    /// At the primary: the earliest end of that rotation, by the region's clock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rotation_ends: Option<Timestamp>,
+    /// At a replica: the earliest end of the state `Creating`, by the region's clock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub creating_until: Option<Timestamp>,
     /// Where the primary role is going.
     pub handing_over_to: Option<RegionName>,
     /// Rotations on demand that were accepted.
@@ -85,6 +91,7 @@ impl KeySnapshot {
             let held = report.held.iter().copied().collect();
             (region.clone(), held)
         });
+        let own_rotation = shared.rotation.as_ref().filter(|_| key.is_primary());
         KeySnapshot {
             key: key.key,
             author: matches!(key.role, Role::Primary { .. }),
@@ -104,6 +111,8 @@ impl KeySnapshot {
                 .rotation
                 .as_ref()
                 .map(|rotation| (rotation.material, rotation.members.clone())),
+            rotation_ends: own_rotation.map(|rotation| rotation.ends),
+            creating_until: key.creating_until,
             handing_over_to: shared.hand_over.as_ref().map(|over| over.to.clone()),
             on_demand_rotations: shared.on_demand_rotations,
             reported: reported.collect(),

@@ -26,6 +26,9 @@ use crate::time::Timestamp;
 pub struct Entry {
     /// The leader's clock when it proposed this.
     pub at: Timestamp,
+    /// How much of that time the cluster has skipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped_ms: Option<i64>,
     /// A number that no other leader of the region has: not before it, and not in another history
     /// that went on from the same backup.
     #[serde(default)]
@@ -125,6 +128,7 @@ impl Entry {
     pub fn new(at: Timestamp, leader: u32, change: Change) -> Entry {
         Entry {
             at,
+            skipped_ms: None,
             leader,
             change,
             rules: Rules::default(),
@@ -169,6 +173,7 @@ impl Region {
 
     fn carry_out(&mut self, entry: &Entry) -> CommitResult {
         self.step(entry.leader);
+        self.record_skipped_time(entry.skipped_ms.unwrap_or(0));
         self.advance_to(entry.at);
         match &entry.change {
             Change::Facts {

@@ -58,6 +58,8 @@ pub struct Region {
     clock_offset_ms: i64,
     /// The part of that offset that does not count toward the expiry of sessions.
     kept_sessions_ms: i64,
+    /// How much time the cluster has skipped, from which its clock continues after a restart.
+    skipped_ms: i64,
     history: History,
     peers: Arc<VecMap<RegionName, Peer>>,
     keys: imbl::OrdMap<KeyRef, Arc<Key>>,
@@ -82,6 +84,7 @@ impl Region {
             now: Timestamp::default(),
             clock_offset_ms: 0,
             kept_sessions_ms: 0,
+            skipped_ms: 0,
             history: History::default(),
             peers: Default::default(),
             keys: Default::default(),
@@ -122,6 +125,15 @@ impl Region {
     /// How far this region's time was moved forward, in milliseconds.
     pub fn clock_offset_ms(&self) -> i64 {
         self.clock_offset_ms
+    }
+
+    /// How much time the cluster had skipped at the newest entry, in milliseconds.
+    pub fn skipped_ms(&self) -> i64 {
+        self.skipped_ms
+    }
+
+    pub(crate) fn record_skipped_time(&mut self, ms: i64) {
+        self.skipped_ms = self.skipped_ms.max(ms);
     }
 
     /// The committed time without clock advances, which can be compared between regions.

@@ -11,6 +11,7 @@
 //! | the control API | `proto/meridian/v1/control.proto`, then `admin/control/` |
 //! | why a request failed | `serving/tracker.rs`, then `explain.rs` in `meridian-chaos` |
 //! | a reset or snapshot | `up/lifecycle.rs`, then `up/origin.rs`, `routing/generation.rs` and `snapshot/` |
+//! | skipping time | `admin/skip_time.rs`, then `due_work.rs` and `time/` |
 //! | a seed file | `seeding/region_seeder.rs`, then `key_seeder.rs` |
 //! | a backup of a cluster of processes | `snapshot/collect.rs`, then `cut.rs`; restored by `process/restore.rs` |
 //! | a change of members | `members/`, then `membership.rs` in `meridian-raft` |
@@ -38,6 +39,7 @@ mod seeding;
 mod serving;
 mod snapshot;
 mod state;
+mod time;
 mod topology;
 mod up;
 
@@ -63,13 +65,16 @@ pub use recorder::merge::merge_parts;
 pub use recorder::reading::read_history;
 pub use requests::listener::RequestListener;
 pub use routing::interception::{
-    AfterCall, ArrivingCall, BeforeCall, CallDetails, CallOutcome, Interception,
+    AfterCall, ArrivingCall, BeforeCall, CallDetails, CallOutcome, Interception, OnMessage,
 };
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,
 };
 pub use serving::wrapping_keys::SpareWrappingKeys;
 pub use snapshot::Snapshot;
+pub use time::emulated_clock::EmulatedClock;
+pub use time::pending_work::WorkGuard;
+pub use time::timers::TimerKind;
 pub use up::cluster::RunningCluster;
 pub use up::options::UpOptions;
 pub use up::ports::{NodePlace, RegionPlace};

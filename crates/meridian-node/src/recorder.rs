@@ -46,6 +46,7 @@ use crate::recorder::journal::Journal;
 use crate::recorder::known_ciphertexts::{KnownCiphertext, KnownCiphertexts};
 use crate::recorder::part::{Header, Note};
 use crate::recorder::proposals::Proposals;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// Writes the history of a cluster that runs in this process, or the part of it
 /// that one node sees.
@@ -83,9 +84,13 @@ impl Recorder {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn create(file: &Path, regions: &[RegionName]) -> std::io::Result<Recorder> {
+    pub fn create(
+        file: &Path,
+        regions: &[RegionName],
+        clock: &EmulatedClock,
+    ) -> std::io::Result<Recorder> {
         let fingerprints = Fingerprints::new(&mut OsEntropy);
-        let journal = Journal::create(file, regions)?;
+        let journal = Journal::create(file, regions, clock)?;
         Ok(Recorder::new(
             journal,
             regions,
@@ -107,11 +112,12 @@ impl Recorder {
         regions: &[RegionName],
         (region, node): (&RegionName, u64),
         secret: &ClusterSecret,
+        clock: &EmulatedClock,
     ) -> std::io::Result<Recorder> {
         let only = Some((region.clone(), node));
         let region = place(regions, region);
         let header = Header::new(regions, region, number(node));
-        let journal = Journal::create_part(directory, &header)?;
+        let journal = Journal::create_part(directory, &header, clock)?;
         let fingerprints = Fingerprints::of_cluster(secret);
         Ok(Recorder::new(
             journal,

@@ -54,6 +54,8 @@ pub struct Performance {
     /// Why the timeline could not begin.
     trouble: Option<String>,
     time_is_over: bool,
+    /// Does not count toward the time limit.
+    skipped_ms: i64,
     /// The application has ended, and makes no more calls.
     application_ended: bool,
     /// The initial keys exist, and the driver has to start the service.
@@ -114,6 +116,7 @@ impl Performance {
             news: Vec::new(),
             trouble: None,
             time_is_over: false,
+            skipped_ms: 0,
             application_ended: false,
             awaits_service: false,
             is_service_ready: false,
@@ -137,7 +140,7 @@ impl Performance {
     fn advance(&mut self, now_ms: i64, view: &View, changed: Option<&[String]>) -> Vec<Due> {
         let start_ms = *self.start_ms.get_or_insert(now_ms);
         let limit_ms = self.zero_ms.unwrap_or(start_ms) + self.scenario.time_limit.ms();
-        if now_ms >= limit_ms && !self.time_is_over {
+        if now_ms - self.skipped_ms >= limit_ms && !self.time_is_over {
             self.time_is_over = true;
             self.note_unmet_conditions(view);
         }
@@ -318,12 +321,22 @@ impl Performance {
             return None;
         }
         let start_ms = self.zero_ms.or(self.start_ms)?;
-        self.schedule
-            .next_ms()
-            .into_iter()
-            .chain(self.looks.iter().map(|it| it.until_ms))
-            .chain([start_ms + self.scenario.time_limit.ms()])
+        let limit_ms = start_ms + self.scenario.time_limit.ms() + self.skipped_ms;
+        self.next_step_time().into_iter().chain([limit_ms]).min()
+    }
+
+    /// The same without the time limit.
+    pub fn next_step_time(&self) -> Option<i64> {
+        let checks = self.looks.iter().map(|it| it.until_ms);
+        checks
+            .chain(self.schedule.next_ms())
             .min()
+            .filter(|_| !self.is_over())
+    }
+
+    /// Extends the time limit by all time that the driver has skipped.
+    pub fn set_skipped_ms(&mut self, ms: i64) {
+        self.skipped_ms = ms;
     }
 
     /// Does the view decide about something that has not happened?

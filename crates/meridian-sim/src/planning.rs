@@ -189,6 +189,7 @@ impl World {
             now: group.clock(node, self.now_ms),
             vault: &group.vault,
             entropy: &mut group.entropy,
+            ahead_of_clients_ms: 0,
             others: &others,
         })
     }

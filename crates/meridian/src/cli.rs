@@ -80,7 +80,7 @@ pub enum Command {
     /// finished, and with 1 otherwise. It needs no credentials. Use this command in CI to check
     /// that a cluster is ready; `meridian status` shows the details.
     Health(health::HealthArgs),
-    /// Show or advance the clock of a cluster
+    /// Skip time, or show or advance the clock of a cluster
     Clock(clock::ClockArgs),
     /// Reset a cluster to its initial state
     ///

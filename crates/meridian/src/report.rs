@@ -2,10 +2,12 @@
 //! rotation waits for.
 
 use meridian_analysis::key::{KeyStatus, WatchedStatus};
+use meridian_chaos::Profile;
 use meridian_client::key_set::{
     IMPORTED, KeySet, PENDING_IMPORT_AND_ROTATION, material, pending, short,
 };
 use meridian_client::locate::Located;
+use meridian_client::waits::Wait;
 use meridian_kms::RotationBlocker;
 use meridian_proto::v1::KeySetState;
 use serde_json::{Value, json};
@@ -46,7 +48,9 @@ pub fn print_text(console: Console, key: &Located, set: &KeySet, aliases: Option
 pub fn document(key: &Located, set: &KeySet) -> Value {
     let names = key.region_names();
     let watched = watched(key, set);
-    json!({
+    let wait = |it: &Wait| json!({"what": it.what, "ends_in_ms": it.ends_in.as_millis(), "skip_command": it.skip_command()});
+    let mut document = json!({
+        "waits": waits(key, set).iter().map(wait).collect::<Vec<_>>(),
         "key_id": key.key_id,
         "origin": key.origin,
         "multi_region": key.multi_region,
@@ -55,7 +59,13 @@ pub fn document(key: &Located, set: &KeySet) -> Value {
         "rotation_blockers": watched.blockers.iter().map(rotation_blocker).collect::<Vec<_>>(),
         "regions": names.iter().filter_map(|name| set.at(name)).map(key_set_state).collect::<Vec<_>>(),
         "silent_regions": names.iter().filter(|name| set.at(name).is_none()).collect::<Vec<_>>(),
-    })
+    });
+    let clock = key.primary().clock();
+    let (real_ms, skipped_ms) = (clock.real().as_millis(), clock.skipped().as_millis());
+    if skipped_ms > 0 {
+        document["time"] = json!({"real_ms": real_ms, "emulated_ms": real_ms + skipped_ms, "skipped_ms": skipped_ms});
+    }
+    document
 }
 
 fn headline(key: &Located) -> String {
@@ -159,15 +169,43 @@ pub fn waits_for(key: &Located, set: &KeySet) -> Vec<String> {
     {
         sentences.push(unblocked(primary, unchecked_faults(set)));
     }
+    sentences.extend(wait_sentences(key, set));
     sentences
+}
+
+/// When each wait ends, and how to skip it.
+pub fn wait_sentences(key: &Located, set: &KeySet) -> Vec<String> {
+    waits(key, set).iter().map(Wait::to_string).collect()
+}
+
+fn waits(key: &Located, set: &KeySet) -> Vec<Wait> {
+    let faults = is_blocked(key, set)
+        .then_some(&set.faults)
+        .into_iter()
+        .flatten();
+    set.waits
+        .iter()
+        .cloned()
+        .chain(faults.filter_map(Wait::of_fault))
+        .collect()
+}
+
+fn is_blocked(key: &Located, set: &KeySet) -> bool {
+    let is_silent = key.regions.iter().any(|it| set.at(it.name()).is_none());
+    is_silent || !status(key, set).undelivered.is_empty()
 }
 
 /// How to end a fault that keeps a region of the key from the others.
 pub fn how_to_heal(key: &Located, set: &KeySet) -> Option<String> {
-    let is_silent = key.regions.iter().any(|it| set.at(it.name()).is_none());
-    let is_blocked = is_silent || !status(key, set).undelivered.is_empty();
-    let text = "`meridian chaos heal` ends the injected faults.";
-    (is_blocked && !set.faults.is_empty()).then(|| text.to_owned())
+    let text = match set
+        .faults
+        .iter()
+        .all(|it| Profile::of_fault(&it.id).is_some())
+    {
+        true => "The profile delays replication; --skip-waits skips that.",
+        false => "`meridian chaos heal` ends the injected faults.",
+    };
+    (is_blocked(key, set) && !set.faults.is_empty()).then(|| text.to_owned())
 }
 
 /// The command for the regions that lack the pending key material. `name` is the key in it.

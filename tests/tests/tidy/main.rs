@@ -11,5 +11,6 @@ mod imports;
 mod modules;
 mod operations;
 mod purity;
+mod real_time;
 mod repository;
 mod sources;

@@ -38,6 +38,7 @@ const API: &[&str] = &[
 ];
 
 const NODE: &[&str] = &[
+    "time",
     "topology",
     "disk",
     "secrets",

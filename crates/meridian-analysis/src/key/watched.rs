@@ -147,6 +147,8 @@ pub fn snapshot(state: &KeySetState) -> Option<KeySnapshot> {
             .iter()
             .map(material)
             .collect::<Option<_>>()?,
+        rotation_ends: None,
+        creating_until: None,
         handing_over_to: state
             .handing_over_to
             .as_ref()

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use http::header::HOST;
 use http::request::Parts;
-use meridian_iam::signature::SignedRequest;
+use meridian_iam::signature::{SignatureError, SignedRequest, SigningSecret};
 use meridian_iam::{AccessKey, Directory, PrincipalKind};
 use meridian_kms::iam::{Holder as HeldBy, IssuedKey, seeded_caller};
 use meridian_kms::{AccountId, Caller, RegionName};
 
 use crate::auth::sigv4::Credential;
+use crate::backend::cluster::Cluster;
 use crate::backend::last_known_iam::LastKnownIam;
 use crate::backend::machine_clock::machine_now_ms;
 use crate::error::protocol_error::ProtocolError;
@@ -57,10 +58,13 @@ impl Authentication {
     }
 
     /// The clock for signatures.
-    pub(crate) fn now_ms(&self) -> i64 {
-        match self {
-            Authentication::Open => machine_now_ms(),
-            Authentication::Enforced { now_ms, .. } => now_ms(),
+    pub(crate) fn client_time(&self, cluster: &dyn Cluster) -> ClientTime {
+        ClientTime {
+            real_ms: match self {
+                Authentication::Open => machine_now_ms(),
+                Authentication::Enforced { now_ms, .. } => now_ms(),
+            },
+            skipped_ms: cluster.client_skipped_ms(),
         }
     }
 
@@ -72,20 +76,50 @@ impl Authentication {
         &self,
         credential: &Credential<'_>,
         default_account: AccountId,
+        cluster: &dyn Cluster,
     ) -> Result<Holder<'_>, ProtocolError> {
         match self {
             Authentication::Open => {
                 credential.check_access_key()?;
                 Ok(Holder::Anybody { default_account })
             }
-            Authentication::Enforced { directory, now_ms } => {
+            Authentication::Enforced { directory, .. } => {
                 let key = directory.access_key(credential.access_key_id);
                 Ok(Holder::Known {
                     key: key.ok_or(ProtocolError::UnrecognizedClient)?,
-                    now_ms: now_ms(),
+                    time: self.client_time(cluster),
                 })
             }
         }
+    }
+}
+
+/// What a client's clock may show: one client skips waits, and another does not.
+#[derive(Clone, Copy)]
+pub(crate) struct ClientTime {
+    real_ms: i64,
+    skipped_ms: i64,
+}
+
+impl ClientTime {
+    fn latest_ms(self) -> i64 {
+        self.real_ms + self.skipped_ms
+    }
+
+    fn verify(
+        self,
+        secret: &SigningSecret,
+        credential: &Credential<'_>,
+        request: &SignedRequest<'_>,
+    ) -> Result<(), SignatureError> {
+        let signature = credential.signature();
+        let signed_at = (self.skipped_ms > 0).then(|| signature.signed_at_ms(request));
+        let nearest = |at_ms: i64| at_ms.clamp(self.real_ms, self.latest_ms());
+        secret.verify(
+            &signature,
+            request,
+            signed_at.flatten().map_or(self.real_ms, nearest),
+        )
     }
 }
 
@@ -96,7 +130,7 @@ pub(crate) enum Holder<'a> {
     },
     Known {
         key: &'a AccessKey,
-        now_ms: i64,
+        time: ClientTime,
     },
     /// This cluster's IAM or STS issued it, and the signature is already verified.
     Issued(Caller),
@@ -117,13 +151,11 @@ pub(crate) fn issued(
     key: IssuedKey,
     credential: &Credential<'_>,
     (head, body): (&Parts, &[u8]),
-    now_ms: i64,
+    time: ClientTime,
     if_unknown: ProtocolError,
 ) -> Result<Option<Caller>, ProtocolError> {
     let sent = Sent::new(head, body);
-    let verified = key
-        .secret
-        .verify(&credential.signature(), &sent.request(), now_ms);
+    let verified = time.verify(&key.secret, credential, &sent.request());
     match key.holder {
         HeldBy::Known(caller) => verified.map(|()| Some(caller)).map_err(Into::into),
         HeldBy::Refused(error) => Err(error.into()),
@@ -147,7 +179,7 @@ impl Holder<'_> {
         request_id: &str,
         iam: Option<&dyn LastKnownIam>,
     ) -> Result<Caller, ProtocolError> {
-        let (key, now_ms) = match self {
+        let (key, time) = match self {
             Holder::Anybody { default_account } => {
                 return Ok(credential.caller(*default_account, region, request_id));
             }
@@ -157,13 +189,11 @@ impl Holder<'_> {
                     ..caller.clone()
                 });
             }
-            Holder::Known { key, now_ms } => (key, now_ms),
+            Holder::Known { key, time } => (key, time),
         };
         let sent = Sent::new(head, body);
-        let request = sent.request();
-        key.secret()
-            .verify(&credential.signature(), &request, *now_ms)?;
-        key.check_token(token(head), *now_ms)?;
+        time.verify(key.secret(), credential, &sent.request())?;
+        key.check_token(token(head), time.latest_ms())?;
         let principal = &key.identity().principal;
         Ok(Caller {
             request_id: request_id.to_owned(),

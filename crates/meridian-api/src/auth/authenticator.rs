@@ -173,7 +173,13 @@ impl Authenticator {
         (head, body): (&Parts, &[u8]),
     ) -> Result<Holder<'_>, ProtocolError> {
         let id = credential.access_key_id;
-        let holder = self.authentication.holder(credential, self.default_account);
+        let cluster = &*self.regions.cluster;
+        if let Some(invocation) = self.invocation_id(&head.headers) {
+            cluster.request_arrived(&invocation);
+        }
+        let holder = self
+            .authentication
+            .holder(credential, self.default_account, cluster);
         let is_revocable = matches!(&holder, Ok(Holder::Known { key, .. })
             if key.identity().principal.kind != PrincipalKind::Root);
         let may_be_issued = identity::may_be_issued(id);
@@ -199,9 +205,9 @@ impl Authenticator {
                 true => ProtocolError::UnrecognizedClient,
                 false => ProtocolError::IamUnavailable,
             };
-            let now_ms = self.authentication.now_ms();
+            let time = self.authentication.client_time(cluster);
             if let Some(key) = key
-                && let Some(caller) = issued(key, credential, (head, body), now_ms, if_unknown)?
+                && let Some(caller) = issued(key, credential, (head, body), time, if_unknown)?
             {
                 return match needs_state {
                     true => Err(ProtocolError::IamUnavailable),

@@ -21,6 +21,14 @@ pub trait Cluster: Send + Sync + 'static {
         Some(kms)
     }
 
+    /// A request with this invocation ID is about to be authenticated.
+    fn request_arrived(&self, _invocation: &str) {}
+
+    /// How much time the clocks of clients may have skipped.
+    fn client_skipped_ms(&self) -> i64 {
+        0
+    }
+
     /// Whether a fault may apply to GetCallerIdentity in a region. If not, no region is asked.
     fn has_identity_fault(&self, _region: &str) -> bool {
         false

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use meridian_kms::{AccountId, ErrorCode, KmsError, RegionName, Request, StoreRef};
 
@@ -19,7 +19,7 @@ const BUCKETS_MAX: usize = 10_000;
 /// Request quotas at work.
 pub struct Throttle {
     factor: f64,
-    started: Instant,
+    elapsed: Box<dyn Fn() -> Duration + Send + Sync>,
     is_paused: AtomicBool,
     buckets: Mutex<Buckets>,
 }
@@ -40,11 +40,11 @@ struct Bucket {
 }
 
 impl Throttle {
-    /// AWS's quotas times a factor, which is more than 0.
-    pub fn new(factor: f64) -> Throttle {
+    /// AWS's quotas times a factor, which is more than 0. They refill as `elapsed` grows.
+    pub fn new(factor: f64, elapsed: impl Fn() -> Duration + Send + Sync + 'static) -> Throttle {
         Throttle {
             factor,
-            started: Instant::now(),
+            elapsed: Box::new(elapsed),
             is_paused: AtomicBool::new(false),
             buckets: Mutex::new(Buckets {
                 all: BTreeMap::new(),
@@ -78,7 +78,7 @@ impl Throttle {
         if self.is_paused.load(Ordering::Relaxed) {
             return Ok(());
         }
-        self.admit_at(self.started.elapsed(), region, account, request, stores)
+        self.admit_at((self.elapsed)(), region, account, request, stores)
     }
 
     /// The same at a time since the start.
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn a_second_brings_back_what_a_second_allows() {
-        let throttle = Throttle::new(1.0);
+        let throttle = Throttle::new(1.0, Duration::default);
         let create = Request::CreateKey(v1::CreateKeyRequest::default());
         assert_eq!(taken(&throttle, Duration::ZERO, "eu-west-3", &create), 5);
         assert_eq!(taken(&throttle, SECOND / 5, "eu-west-3", &create), 1);
@@ -203,7 +203,7 @@ mod tests {
             ("eu-west-2", 20_000),
             ("us-east-1", 100_000),
         ] {
-            let throttle = Throttle::new(1.0);
+            let throttle = Throttle::new(1.0, Duration::default);
             assert_eq!(taken(&throttle, Duration::ZERO, name, &encrypt), expected);
             assert_eq!(taken(&throttle, Duration::ZERO, name, &decrypt), 0);
             assert_eq!(taken(&throttle, Duration::ZERO, name, &random), 0);
@@ -212,7 +212,7 @@ mod tests {
 
     #[test]
     fn kinds_of_keys_regions_and_accounts_count_by_themselves() {
-        let throttle = Throttle::new(0.01);
+        let throttle = Throttle::new(0.01, Duration::default);
         let sign = |algorithm: &str| {
             Request::Sign(v1::SignRequest {
                 signing_algorithm: Some(algorithm.into()),
@@ -237,7 +237,7 @@ mod tests {
 
     #[test]
     fn buckets_are_swept_when_they_have_doubled_and_not_at_each_request() {
-        let throttle = Throttle::new(1.0);
+        let throttle = Throttle::new(1.0, Duration::default);
         let create = Request::CreateKey(v1::CreateKeyRequest::default());
         let here = region("eu-west-3");
         let admit = |now, accounts: std::ops::Range<usize>| {
@@ -267,7 +267,7 @@ mod tests {
 
     #[test]
     fn each_key_pair_spec_has_its_own_quota() {
-        let throttle = Throttle::new(1.0);
+        let throttle = Throttle::new(1.0, Duration::default);
         for (spec, expected) in [
             ("ECC_NIST_P256", 100),
             ("ECC_NIST_P384", 100),
@@ -288,7 +288,7 @@ mod tests {
 
     #[test]
     fn a_quota_below_one_allows_one_in_its_time() {
-        let throttle = Throttle::new(1.0);
+        let throttle = Throttle::new(1.0, Duration::default);
         let pair = Request::GenerateDataKeyPair(v1::GenerateDataKeyPairRequest {
             key_pair_spec: Some("RSA_4096".into()),
             ..Default::default()
@@ -300,7 +300,7 @@ mod tests {
 
     #[test]
     fn replicating_a_key_counts_as_two_creations_in_the_other_region() {
-        let throttle = Throttle::new(1.0);
+        let throttle = Throttle::new(1.0, Duration::default);
         let replicate = Request::ReplicateKey(v1::ReplicateKeyRequest {
             replica_region: Some("eu-west-2".into()),
             ..Default::default()

@@ -155,7 +155,7 @@ pub fn throttled(cluster: Arc<FakeCluster>, factor: f64) -> Arc<FakeCluster> {
     Arc::new(FakeCluster {
         regions: cluster.regions.clone(),
         log: Arc::default(),
-        throttle: Some(Arc::new(Throttle::new(factor))),
+        throttle: Some(Arc::new(Throttle::new(factor, Default::default))),
         records: Mutex::default(),
         records_max: usize::MAX,
     })

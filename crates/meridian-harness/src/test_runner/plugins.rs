@@ -38,6 +38,13 @@ const FILES: &[(&str, &str)] = embed![
     "java/stubs.txt",
     "node/bin/node",
     "node/category.cjs",
+    "node/clock/callers.cjs",
+    "node/clock/connection.cjs",
+    "node/clock/event-loop.cjs",
+    "node/clock/last-io.cjs",
+    "node/clock/pending.cjs",
+    "node/clock/time.cjs",
+    "node/clock/timers.cjs",
     "node/events.cjs",
     "node/failure.cjs",
     "node/jest.cjs",
@@ -58,6 +65,22 @@ const FILES: &[(&str, &str)] = embed![
 
 const PYTHON_FILES: &[(&str, &str)] = embed![
     "python/meridian_botocore.py",
+    "python/meridian_clock/__init__.py",
+    "python/meridian_clock/activity.py",
+    "python/meridian_clock/aws_sdk.py",
+    "python/meridian_clock/children.py",
+    "python/meridian_clock/clocks.py",
+    "python/meridian_clock/connection.py",
+    "python/meridian_clock/event_loop.py",
+    "python/meridian_clock/grpc_aio.py",
+    "python/meridian_clock/grpc_calls.py",
+    "python/meridian_clock/grpc_sync.py",
+    "python/meridian_clock/other_io.py",
+    "python/meridian_clock/patching.py",
+    "python/meridian_clock/process.py",
+    "python/meridian_clock/runners.py",
+    "python/meridian_clock/thread_pools.py",
+    "python/meridian_clock/threads.py",
     "python/meridian_concurrency.py",
     "python/meridian_events.py",
     "python/meridian_failure.py",
@@ -92,9 +115,6 @@ impl Plugins {
     /// A file cannot be written.
     pub async fn install(command: &[OsString]) -> anyhow::Result<Plugins> {
         let (directory, root) = write_files(FILES)?;
-        for script in ["run-test-binary.sh", "node/bin/node"] {
-            std::fs::set_permissions(root.join(script), Permissions::from_mode(0o700))?;
-        }
         let mut words = command.iter().map(|it| it.to_string_lossy());
         let builds_java = words.any(|it| it.contains("mvn") || it.contains("gradle"));
         if builds_java || JAVA_BUILD_FILES.iter().any(|it| Path::new(it).exists()) {
@@ -129,11 +149,7 @@ impl Plugins {
         }
         let path = |name: &str| self.root.join(name);
         let text = |name: &str| path(name).to_string_lossy().into_owned();
-        let preload = serde_json::Value::from(text("node/preload.cjs"));
-        env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
-        if !self.is_version_3 && Path::new("package.json").exists() {
-            env.prepend("PATH", ":", &text("node/bin"));
-        }
+        load_in_node(&self.root, env, !self.is_version_3);
         env.insert(GRADLE_INIT_SCRIPT, &text("java/init.gradle"));
         if path("java/classes").exists() {
             let option = format!("-Dmaven.test.additionalClasspath={}", text("java/classes"));
@@ -182,6 +198,21 @@ pub fn install_python_plugins(env: &mut AppEnv) -> anyhow::Result<TempDir> {
     Ok(directory)
 }
 
+/// The same for Node.js, in a run without [`Plugins`].
+pub(crate) fn install_node_plugins(env: &mut AppEnv) -> anyhow::Result<TempDir> {
+    let (directory, root) = write_files(FILES)?;
+    load_in_node(&root, env, true);
+    Ok(directory)
+}
+
+fn load_in_node(root: &Path, env: &mut AppEnv, wraps_node: bool) {
+    let preload = serde_json::Value::from(root.join("node/preload.cjs").to_string_lossy());
+    env.prepend("NODE_OPTIONS", " ", &format!("--require {preload}"));
+    if wraps_node && Path::new("package.json").exists() {
+        env.prepend("PATH", ":", &root.join("node/bin").to_string_lossy());
+    }
+}
+
 fn write_files(files: &[(&str, &str)]) -> anyhow::Result<(TempDir, PathBuf)> {
     let directory = tempfile::tempdir_in(parent_directory(std::env::temp_dir()));
     let directory = directory.context("creating a temporary directory")?;
@@ -191,6 +222,9 @@ fn write_files(files: &[(&str, &str)]) -> anyhow::Result<(TempDir, PathBuf)> {
         let path = root.join(name);
         std::fs::create_dir_all(path.parent().unwrap_or(&root))?;
         std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
+        if text.starts_with("#!") {
+            std::fs::set_permissions(&path, Permissions::from_mode(0o700))?;
+        }
     }
     Ok((directory, root))
 }
@@ -221,8 +255,8 @@ mod tests {
 
     fn count_files(directory: &Path) -> usize {
         let entries = directory.read_dir().unwrap().map(|it| it.unwrap().path());
-        let entries =
-            entries.filter(|it| !it.ends_with("__pycache__") && !it.ends_with("README.md"));
+        let entries = entries
+            .filter(|it| !it.ends_with("__pycache__") && it.extension() != Some("md".as_ref()));
         entries
             .map(|it| if it.is_dir() { count_files(&it) } else { 1 })
             .sum()

@@ -150,6 +150,7 @@ mod tests {
                 region: "a-b-1".parse().unwrap(),
                 operation: operation.name().to_owned(),
                 key: None,
+                digest: None,
                 by_alias: false,
                 details: Default::default(),
                 target_region: None,

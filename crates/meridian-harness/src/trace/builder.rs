@@ -199,6 +199,7 @@ mod tests {
             region: "us-east-1".parse().unwrap(),
             operation: "Encrypt".into(),
             key: None,
+            digest: None,
             by_alias: false,
             details: Default::default(),
             target_region: None,

@@ -66,7 +66,12 @@ impl Signature<'_> {
         })
     }
 
-    /// The same, with the signing key from somewhere.
+    /// When the request says that it was signed, in milliseconds since the Unix epoch.
+    pub fn signed_at_ms(&self, request: &SignedRequest<'_>) -> Option<i64> {
+        self.time(request).ok().map(|(_, at_ms)| at_ms)
+    }
+
+    /// As [`Signature::verify`], with the signing key from somewhere.
     pub(crate) fn verify_by(
         &self,
         request: &SignedRequest<'_>,

@@ -54,6 +54,8 @@ fn key_snapshot() -> KeySnapshot {
             rotated: false,
         }],
         rotation: Some((Some(id), VecMap::from_iter([(eu.clone(), version)]))),
+        rotation_ends: None,
+        creating_until: None,
         handing_over_to: Some(eu.clone()),
         on_demand_rotations: 1,
         reported: VecMap::from_iter([(eu, vec![id])]),
@@ -274,4 +276,17 @@ fn outcomes_are_read_and_written_as_version_4() {
     let history = History::read(golden).unwrap();
     assert_eq!(history.write(), golden);
     assert!(history.judge().violation.is_none());
+}
+
+#[test]
+fn the_end_of_a_wait_is_read_and_written_as_version_5() {
+    for field in ["rotation_ends", "creating_until"] {
+        let text = GOLDEN.replacen("\"version\":1", "\"version\":5", 1);
+        let text = text.replacen(
+            "\"handing_over_to\"",
+            &format!("\"{field}\":7,\"handing_over_to\""),
+            1,
+        );
+        assert_eq!(History::read(&text).unwrap().write(), text);
+    }
 }

@@ -59,6 +59,8 @@ fn saw(ids: &[MaterialId]) -> HistoryEvent {
         replicas: Default::default(),
         materials: ids.iter().enumerate().map(material).collect(),
         rotation: None,
+        rotation_ends: None,
+        creating_until: None,
         handing_over_to: None,
         on_demand_rotations: 0,
         reported: Default::default(),

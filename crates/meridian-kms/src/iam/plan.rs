@@ -35,6 +35,8 @@ pub struct QueryContext<'a> {
     pub entropy: &'a mut dyn Entropy,
     /// The node's clock.
     pub now: Timestamp,
+    /// How much time that clock has skipped without the clocks of clients, by which sessions expire.
+    pub ahead_of_clients_ms: i64,
     /// The other regions, which hear of a change.
     pub others: &'a [RegionName],
 }

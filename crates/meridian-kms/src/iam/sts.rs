@@ -242,7 +242,9 @@ fn write_credentials(
     seconds: u32,
 ) {
     let id = access_key_id(TEMPORARY, account, cx.entropy);
-    let now = region.session_time(cx.now).whole_seconds();
+    let now = region
+        .session_time(cx.now.plus_ms(-cx.ahead_of_clients_ms))
+        .whole_seconds();
     let expires = now.plus_ms(i64::from(seconds) * 1000);
     let session = Session {
         access_key_id: id.clone(),

@@ -62,7 +62,7 @@ impl WebIdentityUser {
 pub(super) fn assume_role(region: &Region, cx: &mut QueryContext<'_>) -> Result<Xml, IamError> {
     let (_, account) = sts::requested_role(cx.request)?;
     let token = WebToken::parse(cx.request.required(WEB_IDENTITY_TOKEN)?)?;
-    token.check_time(cx.now, region.clock_offset_ms())?;
+    token.check_time(cx.now, region.clock_offset_ms() + cx.ahead_of_clients_ms)?;
     token.algorithm()?;
     let (subject, audience) = (token.required("sub")?, token.audience()?);
     let heard = cx.heard;

@@ -78,6 +78,7 @@ impl Region {
         state.rotation_blockers = blockers.iter().map(|it| it.to_proto()).collect();
         state.key_spec = Some(key.shared.spec.name().into());
         state.on_demand_rotations = key.shared.on_demand_rotations.try_into().ok();
+        state.creating_until = key.creating_until.map(|it| it.to_proto());
         state.policy_lost = key.has_lost_policy.then_some(true);
         state
     }

@@ -67,6 +67,8 @@ struct Own {
     clock_offset_ms: i64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     kept_sessions_ms: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    skipped_ms: Option<i64>,
     #[serde(default)]
     position: Position,
 }
@@ -85,6 +87,7 @@ impl Region {
             now: _,
             clock_offset_ms: _,
             kept_sessions_ms: _,
+            skipped_ms: _,
             history,
             peers,
             keys,
@@ -102,6 +105,7 @@ impl Region {
         let own = self.own();
         if earlier.is_none_or(|earlier| earlier.own() != own) {
             let version = own.kept_sessions_ms.map_or(FORMAT, |_| FORMAT_4);
+            let version = version.max(format_of(own.skipped_ms.is_some()));
             each(vec![REGION], Some(encode_as(version, &own)));
         }
         let empty = Region::new(name.clone());
@@ -160,6 +164,7 @@ impl Region {
             now: self.now,
             clock_offset_ms: self.clock_offset_ms,
             kept_sessions_ms: Some(self.kept_sessions_ms).filter(|ms| *ms != 0),
+            skipped_ms: Some(self.skipped_ms).filter(|ms| *ms != 0),
             position: self.position(),
         }
     }
@@ -174,6 +179,7 @@ impl Region {
         region.now = own.now;
         region.clock_offset_ms = own.clock_offset_ms;
         region.kept_sessions_ms = own.kept_sessions_ms.unwrap_or(0);
+        region.skipped_ms = own.skipped_ms.unwrap_or(0);
         region.history.position = own.position;
         Ok(region)
     }

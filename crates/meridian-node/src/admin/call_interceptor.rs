@@ -4,18 +4,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_api::{CallError, machine_now_ms};
-use meridian_chaos::Fault;
+use futures::future::BoxFuture;
+use meridian_api::CallError;
+use meridian_chaos::{Effect, Fault};
 use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
 use meridian_proto::v1::chaos_server::Chaos as _;
+use meridian_serving::Views as _;
 use tonic::Status;
 
 use crate::admin::chaos_service::ChaosService;
 use crate::routing::all_regions::AllRegions;
-use crate::routing::interception::BeforeCall;
+use crate::routing::interception::{BeforeCall, OnMessage};
 use crate::routing::new_region::NewRegion;
 use crate::serving::operator;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// How long a rotation may take that nothing holds up.
 const ROTATED_WITHIN: Duration = Duration::from_secs(1);
@@ -35,14 +38,50 @@ impl CallInterceptor {
         }
     }
 
+    pub fn clock(&self) -> &EmulatedClock {
+        &self.chaos.faults.clock
+    }
+
+    /// Waits until all that is due by the emulated clock has happened, so that it may jump.
+    pub fn finish_due_work(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            let due_work = self.chaos.due_work();
+            self.regions.retry_after_resets(|| due_work.finish()).await;
+        })
+    }
+
+    /// The last known state of every region.
+    pub fn all_states(&self) -> Vec<Arc<Region>> {
+        let mut states = Vec::new();
+        self.chaos
+            .generation
+            .states()
+            .for_each_last_known(|it| states.push(it.clone()));
+        states
+    }
+
+    /// The states that a read in a region may see: the newest, and one for each `stale` fault.
+    pub fn visible_states(&self, region: &RegionName) -> Vec<Arc<Region>> {
+        let Some(kms) = self.regions.local(region).and_then(|it| it.pick()) else {
+            return Vec::new();
+        };
+        let (view, faults) = (&kms.node().view, self.chaos.faults.current());
+        let here = faults.there_in(region.as_str(), self.clock().now_ms());
+        let stale = here.filter_map(|fault| match &fault.effect {
+            Effect::Stale(it) => Some(view.of_ms_ago(it.by_ms)),
+            _ => None,
+        });
+        std::iter::once(view.newest()).chain(stale).collect()
+    }
+
     /// Has all that chance decides about faults follow from this number.
     pub fn set_seed(&self, seed: u64) {
         self.chaos.faults.set_seed(seed);
     }
 
     /// Has this done before each call of a client. There can be only one.
-    pub fn before_each_call(&self, before: BeforeCall) {
-        self.regions.before_each_call(before);
+    pub fn before_each_call(&self, before: BeforeCall, on_message: OnMessage) {
+        self.regions.before_each_call(before, on_message);
     }
 
     /// Makes a fault active, and returns once it is felt: nodes that it crashes are down.
@@ -56,7 +95,9 @@ impl CallInterceptor {
     /// The kinds of the active faults whose IDs pass the filter.
     pub fn active_fault_kinds(&self, filter: &dyn Fn(&str) -> bool) -> Vec<&'static str> {
         let faults = self.chaos.faults.current();
-        let active = faults.iter(machine_now_ms()).filter(|it| filter(&it.id));
+        let active = faults
+            .iter(self.clock().now_ms())
+            .filter(|it| filter(&it.id));
         active.map(|it| it.kind().name).collect()
     }
 
@@ -142,6 +183,7 @@ impl CallInterceptor {
             let is_over = |region: &Arc<Region>| key.is_none_or(|key| has_rotated(region, &key));
             let mut views = kms.node().view.follow();
             // It goes on by itself where another region is late.
+            // real time: waits for commits.
             let _ = tokio::time::timeout(ROTATED_WITHIN, views.wait_for(is_over)).await;
             return Ok(answer);
         }

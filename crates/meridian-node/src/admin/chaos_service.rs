@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
+use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use meridian_api::machine_now_ms;
 use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile, Service, with_alias_prefix};
 use meridian_kms::{RegionName, Timestamp, shortened};
 use meridian_proto::v1::chaos_server::Chaos;
@@ -15,6 +15,8 @@ use meridian_proto::{Encoded, v1};
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
+use crate::admin::due_work::DueWork;
+use crate::admin::skip_time::skip_time;
 use crate::admin::verdict::judge;
 use crate::faults::active_faults::ActiveFaults;
 use crate::members::survey::wait_for_leader;
@@ -71,6 +73,43 @@ impl ChaosService {
         ))
     }
 
+    pub(crate) fn due_work(&self) -> DueWork {
+        DueWork {
+            directory: self.directory.clone(),
+            regions: self.regions.clone(),
+            faults: self.faults.clone(),
+        }
+    }
+
+    /// Goes on if the client disconnects, so that all of the time passes.
+    fn skip(&self, ms: u64) -> BoxFuture<'static, Result<v1::SkipTimeResponse, Status>> {
+        let service = self.clone();
+        let skipping = tokio::spawn(async move {
+            service.check_allowed()?;
+            let clock = &service.faults.clock;
+            let _lock = clock.lock_for_skip().await;
+            let mut offset_ms = 0;
+            let states = service.generation.states();
+            states.for_each_last_known(|it| offset_ms = offset_ms.max(it.clock_offset_ms()));
+            if (clock.now_ms() + offset_ms).saturating_add_unsigned(ms) > CLOCK_MS_MAX {
+                return Err(Status::invalid_argument(
+                    "cannot skip time past the year 9989",
+                ));
+            }
+            let skipped = service
+                .regions
+                .between_resets(skip_time(service.due_work(), ms));
+            skipped
+                .await
+                .ok_or_else(|| Status::unavailable(INTERRUPTED))
+        });
+        Box::pin(async {
+            skipping
+                .await
+                .map_err(|it| Status::internal(it.to_string()))?
+        })
+    }
+
     pub fn sync(&self) -> FaultSync {
         let all = self.directory.all();
         let nodes = all.iter().flat_map(RegionAddresses::each);
@@ -91,6 +130,7 @@ impl ChaosService {
             // Now, so that the history has a fault before the request that triggered it.
             recorder.write_faults(&self.faults);
         }
+        self.due_work().keep_stale_views().await;
         self.sync().send().await;
         Ok(changed)
     }
@@ -111,7 +151,7 @@ impl ChaosService {
             nodes.insert(name.clone(), region.node_ids().collect());
         }
         let id = uuid::Uuid::new_v4().simple().to_string()[..8].to_owned();
-        let fault = Fault::checked(fault, &nodes, id, machine_now_ms());
+        let fault = Fault::checked(fault, &nodes, id, self.faults.clock.now_ms());
         let mut fault = fault.map_err(|error| invalid_argument(error.to_string()))?;
         if fault.kind().simulated {
             let name = fault.kind().effect;
@@ -151,7 +191,8 @@ impl ChaosService {
             return Ok(id);
         }
         let is_condition = fault.is_condition();
-        let added = self.change(|faults| faults.add_within_limit(fault, machine_now_ms()));
+        let added =
+            self.change(|faults| faults.add_within_limit(fault, self.faults.clock.now_ms()));
         let added = added.await?;
         added.map_err(|error| Status::resource_exhausted(error.to_string()))?;
         if is_condition {
@@ -170,9 +211,11 @@ impl ChaosService {
         };
         let all_down = async {
             while runs_a_crashed_node() {
+                // real time: polls for a node that is stopping.
                 tokio::time::sleep(Duration::from_millis(2)).await;
             }
         };
+        // real time: a node may fail to stop.
         if tokio::time::timeout(CRASH_TIMEOUT, all_down).await.is_err() {
             tracing::warn!("timed out waiting for a crashed node to stop");
         }
@@ -194,7 +237,7 @@ impl ChaosService {
     /// Chaos is not allowed.
     pub async fn remove(&self, id: &str) -> Result<Option<v1::Fault>, Status> {
         self.change(|faults| {
-            let now = machine_now_ms();
+            let now = self.faults.clock.now_ms();
             let active = faults.get(id).filter(|it| !it.has_ended(now));
             let active = active.map(|it| it.to_proto(now));
             faults.remove(id);
@@ -209,7 +252,7 @@ impl ChaosService {
     /// Chaos is not allowed.
     pub async fn clear(&self) -> Result<Vec<v1::Fault>, Status> {
         self.change(|faults| {
-            let active = faults.to_proto(machine_now_ms());
+            let active = faults.to_proto(self.faults.clock.now_ms());
             faults.clear();
             active
         })
@@ -234,7 +277,7 @@ impl ChaosService {
 
     /// The faults that have not ended.
     pub fn list(&self) -> v1::ListFaultsResponse {
-        let (now, faults) = (machine_now_ms(), self.faults.current());
+        let (now, faults) = (self.faults.clock.now_ms(), self.faults.current());
         v1::ListFaultsResponse {
             faults: faults.to_proto(now),
             fired: self.faults.fired(),
@@ -375,7 +418,7 @@ impl Chaos for ChaosService {
                 };
                 let changed = |set: &Faults, now| shown.as_ref() != Some(&ids(set, now));
                 service.faults.until(changed).await;
-                let shown = ids(&service.faults.current(), machine_now_ms());
+                let shown = ids(&service.faults.current(), service.faults.clock.now_ms());
                 Some((Ok(service.list()), Some(shown)))
             }
         });
@@ -433,6 +476,15 @@ impl Chaos for ChaosService {
             regions,
             sessions_kept: keep_sessions.then_some(true),
         }))
+    }
+
+    async fn skip_time(
+        &self,
+        request: Request<v1::SkipTimeRequest>,
+    ) -> Result<Response<v1::SkipTimeResponse>, Status> {
+        self.skip(request.get_ref().milliseconds)
+            .await
+            .map(Response::new)
     }
 
     async fn get_clock(

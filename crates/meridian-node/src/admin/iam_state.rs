@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use meridian_api::{LastKnownIam, machine_now_ms};
+use meridian_api::LastKnownIam;
 use meridian_crypto::{OsEntropy, Vault};
 use meridian_iam::Identity;
 use meridian_iam::signature::SigningSecret;
@@ -16,6 +16,7 @@ use tonic::Status;
 
 use crate::config::access::Principals;
 use crate::routing::generation::CurrentGeneration;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// How long a request waits for the first election. After that, the stored state decides.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
@@ -23,6 +24,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
 const ARN_BYTES_MAX: usize = 2048;
 
 pub struct IamState {
+    pub clock: EmulatedClock,
     pub generation: CurrentGeneration,
     pub principals: Arc<Principals>,
     /// Of any region: access keys and sessions depend only on the cluster secret.
@@ -65,7 +67,7 @@ impl IamState {
                 .collect(),
             ..self.principals.known(first)
         };
-        let now = Timestamp(machine_now_ms()).plus_ms(first.clock_offset_ms());
+        let now = Timestamp(self.clock.now_ms()).plus_ms(first.clock_offset_ms());
         let created = create_role_session(
             known,
             (&self.vault, &mut OsEntropy),
@@ -118,7 +120,7 @@ impl LastKnownIam for IamState {
 
     fn holder(&self, id: &str, token: Option<&str>) -> Option<IssuedKey> {
         let region = self.newest_for(account_of(id)?)?;
-        let now = Timestamp(machine_now_ms()).plus_ms(region.clock_offset_ms());
+        let now = Timestamp(self.clock.client_now_ms()).plus_ms(region.clock_offset_ms());
         let known = self.principals.known(&region);
         Some(IssuedKey {
             holder: find_holder(known, &self.vault, (id, token), region.session_time(now))?,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::http::Method;
-use meridian_api::{AdministrativeCall, Authorizer, machine_now_ms};
+use meridian_api::{AdministrativeCall, Authorizer};
 use meridian_kms::{Authority, Timestamp, may_administer};
 use meridian_proto::control::{self, Permission};
 
@@ -26,6 +26,6 @@ pub fn authorizer(iam: Arc<IamState>) -> Authorizer {
     Arc::new(move |caller, action| {
         let identity = iam.identity(caller);
         let authority = Authority::Enforced(identity.as_deref());
-        may_administer((authority, caller), action, Timestamp(machine_now_ms()))
+        may_administer((authority, caller), action, Timestamp(iam.clock.now_ms()))
     })
 }

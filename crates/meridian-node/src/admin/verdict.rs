@@ -4,7 +4,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_api::machine_now_ms;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::{CheckCounts, Timings, Violation};
 use meridian_kms::{Caller, Request};
@@ -81,7 +80,7 @@ async fn at_rest(recorder: &Recorder, faults: &ActiveFaults) {
 
 fn why_not(faults: &ActiveFaults) -> String {
     let active = faults.current();
-    match active.iter(machine_now_ms()).count() {
+    match active.iter(faults.clock.now_ms()).count() {
         0 => "the regions are still replicating changes".to_owned(),
         1 => "a fault is active".to_owned(),
         more => format!("{more} faults are active"),

@@ -88,7 +88,7 @@ impl AuditLog {
     /// A node has applied an entry of its region's Raft log.
     pub fn applied(&self, index: u64, before: &Region, after: &Region) {
         // This entry is older than the log, and was written at an earlier start.
-        if after.now().0 - after.clock_offset_ms() < self.opened_ms {
+        if after.now().0 - after.clock_offset_ms() - after.skipped_ms() < self.opened_ms {
             return;
         }
         let events = service_events(before, after);

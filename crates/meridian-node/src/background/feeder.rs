@@ -15,11 +15,11 @@ use meridian_chaos::{FactSummary, key_names};
 use meridian_crypto::{OsEntropy, Vault};
 use meridian_kms::{About, Acknowledgement, Change, Feeding, Region, RegionName, Standing};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use crate::background::leadership::while_leading;
 use crate::peers::links::{LinkError, Links};
 use crate::state::raft_node::RaftNode;
+use crate::time::timers::TimerKind;
 
 /// Pause before the accounts are proposed again.
 const RETRY: Duration = Duration::from_millis(100);
@@ -47,9 +47,9 @@ async fn feed_all(feeder: &Feeder) {
         for places in all.iter() {
             if fed.insert(places.region.clone()) {
                 let (feeder, peer) = (feeder.clone(), places.region.clone());
-                feeders.spawn(async move {
+                feeders.spawn(node.faults.clock.work().track(async move {
                     tokio::join!(tell_accounts(&feeder.node, &peer), feed(&feeder, &peer))
-                });
+                }));
             }
         }
         if regions.changed().await.is_err() {
@@ -66,8 +66,8 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
     let mut pushes = FuturesUnordered::new();
     let mut commits = FuturesUnordered::new();
     let mut feeding = Feeding::default();
-    let began = Instant::now();
-    let now_ms = || u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+    let clock = &node.faults.clock;
+    let now_ms = || clock.elapsed_ms().unsigned_abs();
     loop {
         let region = views.borrow_and_update().clone();
         let withholding = node.faults.withholding();
@@ -75,9 +75,7 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
         {
             pushes.push(async move { (positions, push.await) });
         }
-        let wake_at = feeding
-            .wake_at_ms()
-            .map(|ms| began + Duration::from_millis(ms));
+        let wake_at = feeding.wake_at_ms().map(Duration::from_millis);
         tokio::select! {
             changed = views.changed() => if changed.is_err() { return },
             Some((positions, result)) = pushes.next(), if !pushes.is_empty() => {
@@ -96,9 +94,7 @@ async fn feed(feeder: &Feeder, peer: &RegionName) {
                     false => feeding.acknowledgement_failed(&positions, now_ms()),
                 }
             }
-            () = tokio::time::sleep_until(wake_at.unwrap_or_else(Instant::now)),
-                if wake_at.is_some() =>
-            {
+            () = clock.sleep_until(wake_at, TimerKind::Retry) => {
                 if let Some(acknowledged) = feeding.acknowledgement(now_ms()) {
                     commits.push(acknowledge(node, peer, acknowledged));
                 }
@@ -115,6 +111,7 @@ async fn tell_accounts(node: &RaftNode, peer: &RegionName) {
     }
     // A node can lead and still be refused, for example before its clock has been checked.
     loop {
+        let work = node.begin_work();
         if node.barrier().await {
             if node.view.applied().accounts().is_empty() {
                 return;
@@ -124,7 +121,8 @@ async fn tell_accounts(node: &RaftNode, peer: &RegionName) {
                 Err(error) => tracing::debug!(%peer, ?error, "cannot replicate the accounts"),
             }
         }
-        tokio::time::sleep(RETRY).await;
+        drop(work);
+        node.faults.clock.sleep(RETRY, TimerKind::Retry).await;
     }
 }
 

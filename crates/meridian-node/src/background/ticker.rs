@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use meridian_chaos::{FactSummary, key_names};
+use meridian_chaos::{FactSummary, Faults, key_names};
 use meridian_crypto::{OsEntropy, Vault};
 use meridian_kms::{Change, KeyRef, Region, RegionName};
 
 use crate::background::leadership::while_leading;
 use crate::state::raft_node::RaftNode;
+use crate::time::timers::TimerKind;
 
 /// The machine's clock may be set while the task sleeps: it looks again after
 /// this time.
@@ -24,7 +25,8 @@ pub async fn run(node: Arc<RaftNode>, vault: Arc<Vault>) {
 }
 
 async fn tick(node: &RaftNode, vault: &Vault) {
-    let mut views = node.view.follow();
+    let (mut views, clock) = (node.view.follow(), &node.faults.clock);
+    let retry = || clock.sleep(RETRY, TimerKind::Retry);
     loop {
         let region = views.borrow_and_update().clone();
         if let Some(peer) = removed_peer(node, &region) {
@@ -34,10 +36,14 @@ async fn tick(node: &RaftNode, vault: &Vault) {
                     %peer,
                     "this restored region does not wait for a region that is no longer configured"
                 ),
-                Err(_) => tokio::time::sleep(RETRY).await,
+                Err(_) => retry().await,
             }
             continue;
         }
+        let (start, condition) = (
+            clock.elapsed(),
+            node.faults.condition(node.region.as_str(), node.id),
+        );
         match sleep_needed(node, &region) {
             None => {
                 if views.changed().await.is_err() {
@@ -53,20 +59,27 @@ async fn tick(node: &RaftNode, vault: &Vault) {
                     &mut OsEntropy,
                 );
                 if changes.is_empty() {
-                    tokio::time::sleep(RETRY).await;
+                    retry().await;
                 }
                 for change in changes {
                     if let Err(error) = node.propose(change).await {
                         tracing::debug!(?error, "tick not committed");
-                        tokio::time::sleep(RETRY).await;
+                        retry().await;
                         break;
                     }
                 }
             }
             Some(sleep) => {
+                let due = (!condition.clock_frozen).then_some(start + sleep);
+                let changes_node = |set: &Faults, now| {
+                    set.condition(node.region.as_str(), node.id, now) != condition
+                };
                 tokio::select! {
                     changed = views.changed() => if changed.is_err() { return },
-                    () = tokio::time::sleep(sleep) => {}
+                    () = clock.sleep_until(due, TimerKind::Deadline) => {}
+                    () = node.faults.until(changes_node) => {}
+                    // real time: watches the machine's clock.
+                    () = tokio::time::sleep(SLEEP_MAX) => {}
                 }
             }
         }
@@ -90,6 +103,5 @@ fn is_held_back(node: &RaftNode, region: &Region, key: &KeyRef) -> bool {
 /// Time until something falls due. `None` if nothing ever does.
 fn sleep_needed(node: &RaftNode, region: &Region) -> Option<Duration> {
     let left_ms = region.next_deadline()?.0.saturating_sub(node.now(region).0);
-    let left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0));
-    Some(left.min(SLEEP_MAX))
+    Some(Duration::from_millis(u64::try_from(left_ms).unwrap_or(0)))
 }

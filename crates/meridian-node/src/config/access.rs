@@ -14,6 +14,8 @@ use meridian_kms::identity::{Account, IssuerKeys, Known};
 use meridian_kms::{AccountId, Region};
 use meridian_scenario::seed::{Authorization, Seed};
 
+use crate::time::emulated_clock::EmulatedClock;
+
 /// What a seed lists beside keys.
 #[derive(Default)]
 pub struct Principals {
@@ -59,7 +61,11 @@ impl Access {
     ///
     /// # Errors
     /// The seed's principals are invalid, or the factor is not more than 0.
-    pub fn of(seed: Option<&Seed>, throttle: Option<f64>) -> anyhow::Result<Access> {
+    pub fn of(
+        seed: Option<&Seed>,
+        throttle: Option<f64>,
+        clock: EmulatedClock,
+    ) -> anyhow::Result<Access> {
         if let Some(factor) = throttle {
             ensure!(
                 factor.is_finite() && factor > 0.0,
@@ -82,7 +88,8 @@ impl Access {
         Ok(Access {
             authentication,
             principals: Arc::new(principals),
-            throttle: throttle.map(|factor| Arc::new(Throttle::new(factor))),
+            throttle: throttle
+                .map(|factor| Arc::new(Throttle::new(factor, move || clock.elapsed()))),
         })
     }
 }

@@ -112,8 +112,7 @@ impl AllEvents {
         }
         let mut events = by_time(past);
         events.extend(contacts);
-        let at_ms = self.here.now_ms();
-        events.push(LiveEvent::Now { at_ms }.into());
+        events.push(self.here.now_event().into());
         let mut events = annotate(&mut reader.annotator, events);
         let now = events.pop();
         let mut id = Some(String::new());

@@ -40,7 +40,14 @@ pub enum LiveEvent {
         keys_left_out: usize,
     },
     /// Everything that was kept has been sent. What follows is new.
-    Now { at_ms: i64 },
+    Now {
+        at_ms: i64,
+        /// The emulated date, in milliseconds since the Unix epoch. It does not follow from `at_ms`,
+        /// because a reset sets only the date back.
+        date_ms: i64,
+        /// How far that is ahead of the machine's date.
+        skipped_ms: i64,
+    },
     /// There is one more region, at the end of the list.
     RegionAdded { at_ms: i64, name: RegionName },
     /// No node of a region answers this process, so nothing is told of its keys; or one does again.

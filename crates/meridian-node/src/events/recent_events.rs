@@ -4,11 +4,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
-use meridian_api::machine_now_ms;
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{KeyRef, Region, RegionName};
@@ -18,6 +17,7 @@ use tokio::sync::watch;
 use crate::events::event::{Event, LiveEvent};
 use crate::events::kept_event::KeptEvent;
 use crate::events::uncounted_calls::UncountedCalls;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// The time that is kept is kept in so many parts. The oldest is forgotten as a whole.
 const PARTS_MAX: usize = 9;
@@ -44,7 +44,7 @@ const CROWDED: usize = 1_000;
 pub const KEYS_MAX: usize = 1_000;
 
 pub struct RecentEvents {
-    began: Instant,
+    clock: EmulatedClock,
     began_ms: i64,
     state: Mutex<State>,
     /// The number of the next event.
@@ -105,9 +105,15 @@ pub struct Batch {
 
 impl Default for RecentEvents {
     fn default() -> RecentEvents {
+        RecentEvents::new(EmulatedClock::default())
+    }
+}
+
+impl RecentEvents {
+    pub fn new(clock: EmulatedClock) -> RecentEvents {
         RecentEvents {
-            began: Instant::now(),
-            began_ms: machine_now_ms(),
+            began_ms: clock.now_ms() - clock.elapsed_ms(),
+            clock,
             state: Mutex::default(),
             next: watch::Sender::new(0),
             requested: watch::Sender::new(0),
@@ -115,12 +121,18 @@ impl Default for RecentEvents {
             uncounted_calls: UncountedCalls::default(),
         }
     }
-}
 
-impl RecentEvents {
     /// Milliseconds since the events began.
     pub fn now_ms(&self) -> i64 {
-        i64::try_from(self.began.elapsed().as_millis()).unwrap_or(i64::MAX)
+        self.clock.elapsed_ms()
+    }
+
+    pub fn now_event(&self) -> LiveEvent {
+        LiveEvent::Now {
+            at_ms: self.now_ms(),
+            date_ms: self.clock.now_ms(),
+            skipped_ms: self.clock.skipped_ms(),
+        }
     }
 
     /// When the events began, in milliseconds since the Unix epoch.
@@ -351,7 +363,7 @@ mod tests {
         let events = RecentEvents::default();
         events.add(Vec::new(), &ClusterState::default());
         for _ in 0..=PARTS_MAX {
-            let now = Event::from(LiveEvent::Now { at_ms: 0 });
+            let now = Event::from(events.now_event());
             events.add(vec![now.into(); PART_EVENTS_MAX], &ClusterState::default());
         }
         let batch = events.read(Since::Beginning).expect("there is a batch");

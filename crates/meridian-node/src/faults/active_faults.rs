@@ -5,18 +5,19 @@ use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use meridian_api::machine_now_ms;
 use meridian_chaos::{
-    CallEffects, Condition, FactSummary, Fault, Faults, IncomingCall, LinkEffects, Odds, Queue,
-    Staleness,
+    CallEffects, Condition, FactSummary, Fault, FaultError, Faults, IncomingCall, LinkEffects,
+    Odds, Queue, Staleness,
 };
 use meridian_compat::fault::old_label;
-use meridian_proto::v1;
+use meridian_proto::node::v1::SetFaultsRequest;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
 
 use crate::faults::lasting_effects::LastingEffects;
+use crate::time::emulated_clock::EmulatedClock;
+use crate::time::timers::TimerKind;
 
 /// The faults that a node obeys.
 #[derive(Clone)]
@@ -26,6 +27,7 @@ pub struct ActiveFaults {
     version: Arc<AtomicI64>,
     tally: Arc<Mutex<EffectCounts>>,
     pub lasting: Arc<LastingEffects>,
+    pub clock: EmulatedClock,
 }
 
 /// What is counted while faults are active.
@@ -87,23 +89,28 @@ impl Odds for LiveOdds<'_> {
 
 impl Default for ActiveFaults {
     fn default() -> Self {
+        ActiveFaults::new(EmulatedClock::default())
+    }
+}
+
+impl ActiveFaults {
+    pub fn new(clock: EmulatedClock) -> ActiveFaults {
         ActiveFaults {
             faults: watch::Sender::new(Faults::default()),
             version: Arc::default(),
             tally: Arc::default(),
             lasting: Arc::default(),
+            clock,
         }
     }
-}
 
-impl ActiveFaults {
     fn ask<T>(&self, calm: T, ask: impl FnOnce(&Faults, i64, &mut dyn Odds) -> T) -> T {
         let faults = self.faults.borrow();
         if faults.is_empty() {
             return calm;
         }
         let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
-        ask(&faults, machine_now_ms(), &mut LiveOdds(tally))
+        ask(&faults, self.clock.now_ms(), &mut LiveOdds(tally))
     }
 
     /// What happens to a message of this size that is sent now.
@@ -181,7 +188,7 @@ impl ActiveFaults {
     pub fn call_effects(&self, call: &IncomingCall<'_>, scoped: &[Arc<Fault>]) -> CallEffects {
         let faults = self.faults.borrow();
         let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
-        faults.call_effects(call, scoped, machine_now_ms(), &mut LiveOdds(tally))
+        faults.call_effects(call, scoped, self.clock.now_ms(), &mut LiveOdds(tally))
     }
 
     /// How old the view is that answers a read at a node now.
@@ -205,7 +212,13 @@ impl ActiveFaults {
     }
 
     /// Takes over the set of another process, unless this one has seen a later change.
-    pub fn replace_if_newer(&self, version: i64, faults: &Faults) {
+    ///
+    /// # Errors
+    /// One of the faults is invalid.
+    pub fn replace_if_newer(&self, set: SetFaultsRequest) -> Result<(), FaultError> {
+        self.clock.jump_to(set.skipped_ms);
+        let sent_ms = self.clock.now_ms() - (self.clock.skipped_ms() - set.skipped_ms);
+        let (version, faults) = (set.version, &Faults::from_proto(set.faults, sent_ms)?);
         let is_newer = self.faults.send_if_modified(|active| {
             let is_newer = self.version.fetch_max(version, Relaxed) < version;
             if is_newer {
@@ -216,15 +229,17 @@ impl ActiveFaults {
         if is_newer {
             self.forget_all_but(faults);
         }
+        Ok(())
     }
 
     /// The set with its version, for another process.
-    pub fn versioned(&self) -> (i64, Vec<v1::Fault>) {
+    pub fn versioned(&self) -> SetFaultsRequest {
         let faults = self.faults.borrow();
-        (
-            self.version.load(Relaxed),
-            faults.to_proto(machine_now_ms()),
-        )
+        SetFaultsRequest {
+            version: self.version.load(Relaxed),
+            skipped_ms: self.clock.skipped_ms(),
+            faults: faults.to_proto(self.clock.now_ms()),
+        }
     }
 
     fn forget_all_but(&self, faults: &Faults) {
@@ -242,7 +257,7 @@ impl ActiveFaults {
             changed = Some(change(active));
             faults = active.clone();
             // The time makes it newer than a change that this process has missed.
-            let version = machine_now_ms().max(self.version.load(Relaxed) + 1);
+            let version = self.clock.now_ms().max(self.version.load(Relaxed) + 1);
             self.version.store(version, Relaxed);
         });
         self.forget_all_but(&faults);
@@ -312,25 +327,20 @@ impl ActiveFaults {
     pub async fn until(&self, wanted: impl Fn(&Faults, i64) -> bool) {
         let mut changes = self.faults.subscribe();
         loop {
-            let now = machine_now_ms();
-            let next = {
+            let (start, now) = (self.clock.elapsed(), self.clock.now_ms());
+            let (end, turn) = {
                 let faults = changes.borrow_and_update();
                 if wanted(&faults, now) {
                     return;
                 }
-                faults.next_change_ms(now)
+                (faults.next_end_ms(now), faults.next_change_ms(now))
             };
-            let pause = next.map(|next| u64::try_from(next - now).unwrap_or(0).max(1));
-            let turned = async {
-                match pause {
-                    Some(ms) => tokio::time::sleep(Duration::from_millis(ms)).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let due = |at_ms: i64| start + Duration::from_millis(at_ms.abs_diff(now));
             tokio::select! {
                 // The sender lives as long as this value does.
                 _ = changes.changed() => {}
-                () = turned => {}
+                () = self.clock.sleep_until(end.map(due), TimerKind::Deadline) => {}
+                () = self.clock.sleep_until(turn.map(due), TimerKind::Retry), if turn != end => {}
             }
         }
     }

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use meridian_chaos::{Faults, LinkEffects};
-use tokio::time::Instant;
+use tokio::sync::oneshot;
 
 use crate::faults::active_faults::ActiveFaults;
+use crate::time::emulated_clock::EmulatedClock;
+use crate::time::timers::TimerKind;
 
 /// May a message arrive twice?
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,59 +47,65 @@ impl ActiveFaults {
         let there = self.link_effects((from, to), bytes);
         let back = self.link_effects((to, from), 0);
         let injected = there.delay_ms.saturating_add(back.delay_ms);
-        let deadline = Instant::now() + timeout(Duration::from_millis(injected));
+        let timeout = timeout(Duration::from_millis(injected));
         if (there, back) == (LinkEffects::NONE, LinkEffects::NONE) {
-            let answer = tokio::time::timeout_at(deadline, send()).await;
+            // real time: the timeout of a connection without faults.
+            let answer = tokio::time::timeout(timeout, send()).await;
             return answer
                 .map_err(|_| MessageFailure::OnTheWay)?
                 .map_err(MessageFailure::Failed);
         }
-        if there.lost {
-            self.lost_until(deadline, from, to).await;
-            return Err(MessageFailure::OnTheWay);
-        }
-        let (faults, way) = (self.clone(), (from.to_owned(), to.to_owned()));
-        let crossing = tokio::spawn(async move {
-            if there.held {
-                let released = |set: &Faults, now| !set.holds(&way.0, &way.1, now);
-                faults.until(released).await;
+        // Between the nodes of a region, Raft keeps real time: nobody skips a new clock.
+        let clock = match from.contains('/') {
+            true => EmulatedClock::default(),
+            false => self.clock.clone(),
+        };
+        let exchange = async {
+            if there.lost {
+                return self.lost(from, to).await;
             }
-            tokio::time::sleep(Duration::from_millis(there.delay_ms)).await;
-            if delivery == Delivery::AtLeastOnce {
-                for _ in 1..there.copies {
-                    drop(tokio::spawn(send()));
+            let (faults, way) = (self.clone(), (from.to_owned(), to.to_owned()));
+            let (timer, (respond, response)) = (clock.clone(), oneshot::channel());
+            tokio::spawn(clock.work().track(async move {
+                if there.held {
+                    let released = |set: &Faults, now| !set.holds(&way.0, &way.1, now);
+                    faults.until(released).await;
                 }
+                timer
+                    .sleep(Duration::from_millis(there.delay_ms), TimerKind::Delay)
+                    .await;
+                if delivery == Delivery::AtLeastOnce {
+                    for _ in 1..there.copies {
+                        drop(tokio::spawn(send()));
+                    }
+                }
+                // The sender may have given up.
+                let _ = respond.send(send().await);
+            }));
+            let answer = response.await.map_err(|_| MessageFailure::OnTheWay)?;
+            let answer = answer.map_err(MessageFailure::Failed)?;
+            if back.lost || back.held {
+                return self.lost(to, from).await;
             }
-            send().await
-        });
-        let answer = tokio::time::timeout_at(deadline, crossing).await;
-        let answer = answer.map(|joined| {
-            joined.unwrap_or_else(|gone| std::panic::resume_unwind(gone.into_panic()))
-        });
-        let answer = answer
-            .map_err(|_| MessageFailure::OnTheWay)?
-            .map_err(MessageFailure::Failed)?;
-        if back.lost || back.held {
-            self.lost_until(deadline, to, from).await;
-            return Err(MessageFailure::OnTheWay);
-        }
-        let late = Duration::from_millis(back.delay_ms);
-        match tokio::time::timeout_at(deadline, tokio::time::sleep(late)).await {
-            Ok(()) => Ok(answer),
-            Err(_) => Err(MessageFailure::OnTheWay),
+            clock
+                .sleep(Duration::from_millis(back.delay_ms), TimerKind::Delay)
+                .await;
+            Ok(answer)
+        };
+        tokio::select! {
+            biased;
+            answer = exchange => answer,
+            () = clock.sleep(timeout, TimerKind::Retry) => Err(MessageFailure::OnTheWay),
         }
     }
 
     /// The sender notices a lost message at the time-out, or when a cut link has healed.
-    async fn lost_until(&self, deadline: Instant, from: &str, to: &str) {
-        let noticed = async {
-            match self.cuts(from, to) {
-                true => self.until(|set, now| !set.cuts(from, to, now)).await,
-                false => std::future::pending().await,
-            }
-        };
-        // Either way the message is lost.
-        let _ = tokio::time::timeout_at(deadline, noticed).await;
+    async fn lost<T, E>(&self, from: &str, to: &str) -> Result<T, MessageFailure<E>> {
+        match self.cuts(from, to) {
+            true => self.until(|set, now| !set.cuts(from, to, now)).await,
+            false => std::future::pending().await,
+        }
+        Err(MessageFailure::OnTheWay)
     }
 }
 

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use meridian_api::machine_now_ms;
 use meridian_chaos::Faults;
 use meridian_judge::history::HistoryEvent;
 use meridian_kms::{Region, RegionName};
@@ -50,6 +49,7 @@ pub async fn observe(observer: EventObserver) {
     let mut calls = CallCounts::default();
     let mut refresh_requests = events.refresh_requests();
     let mut regions = observer.directory.follow();
+    let mut before_jump = observer.faults.clock.before_jump();
     // A node reports a state just before it shows it. So this is made one look ahead.
     let mut update = None;
     loop {
@@ -81,6 +81,7 @@ pub async fn observe(observer: EventObserver) {
                 () = observer.faults.until(faults_differ) => {}
                 () = tokio::time::sleep(SLEEP_MAX) => {}
                 _ = refresh_requests.changed() => {}
+                _ = before_jump.changed() => {}
                 Ok(()) = regions.changed() => {}
             }
             calls.skip_to(events.now_ms());
@@ -89,7 +90,10 @@ pub async fn observe(observer: EventObserver) {
         }
         let [busy, calm] = PAUSE;
         let pause = if events.is_followed() { busy } else { calm };
-        let _ = tokio::time::timeout(pause, refresh_requests.changed()).await;
+        tokio::select! {
+            _ = tokio::time::timeout(pause, refresh_requests.changed()) => {}
+            _ = before_jump.changed() => {}
+        }
     }
 }
 
@@ -111,7 +115,7 @@ fn current_state(observer: &EventObserver, before: &ClusterState) -> ClusterStat
         regions: regions.collect(),
         faults: match observer.faults.is_calm() {
             true => BTreeMap::new(),
-            false => active(&observer.faults.current(), machine_now_ms()),
+            false => active(&observer.faults.current(), observer.faults.clock.now_ms()),
         },
     }
 }
@@ -159,6 +163,8 @@ fn changes(
 #[derive(Default)]
 struct CallCounts {
     at_ms: i64,
+    /// How much time had been skipped at the last sum.
+    jumped: Duration,
     counts: BTreeMap<(RegionName, &'static str, &'static str), u64>,
 }
 
@@ -181,7 +187,13 @@ impl CallCounts {
         if lasted_ms < SUM_LENGTH_MS {
             return None;
         }
-        self.at_ms = at_ms;
+        let from_ms = std::mem::replace(&mut self.at_ms, at_ms);
+        // The calls before a skip must not be spread over the skipped time.
+        let jumped = observer.faults.clock.jumped();
+        let (at_ms, lasted_ms) = match std::mem::replace(&mut self.jumped, jumped) == jumped {
+            true => (at_ms, lasted_ms),
+            false => (from_ms + SUM_LENGTH_MS, SUM_LENGTH_MS),
+        };
         observer.events.uncounted_calls.clear();
         let places: BTreeMap<_, _> = now.names().into_iter().zip(0..).collect();
         let mut sums = Vec::new();

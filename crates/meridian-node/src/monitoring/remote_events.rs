@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
-use meridian_api::machine_now_ms;
 use meridian_kms::RegionName;
 use meridian_proto::node::v1::watch_events_request::Since as Asked;
 use meridian_proto::node::v1::watch_events_response::Event as Sent;
@@ -22,6 +21,7 @@ use crate::events::recent_events::{Batch, KEYS_MAX, RecentEvents, Since};
 use crate::peers::directory::Directory;
 use crate::routing::all_regions::AllRegions;
 use crate::state::raft_node::RaftNode;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// Pause before a node is asked again that did not answer.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -30,11 +30,13 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub struct RemoteEvents {
     pub directory: Arc<Directory>,
     pub regions: Arc<AllRegions>,
+    pub clock: EmulatedClock,
 }
 
 #[derive(Clone)]
 struct Followed {
     whom: Whom,
+    clock: EmulatedClock,
     directory: Arc<Directory>,
     /// When the events of this process began.
     began_ms: i64,
@@ -65,6 +67,7 @@ impl RemoteEvents {
         }
         let followed = |whom| Followed {
             whom,
+            clock: self.clock.clone(),
             directory: self.directory.clone(),
             began_ms,
         };
@@ -108,7 +111,7 @@ impl Followed {
                     let mut batch = batch(answer, self.began_ms);
                     let is_after_gap = batch.begins && matches!(since, Since::Position(_));
                     if let Some(region) = self.region().filter(|_| is_after_gap) {
-                        keep_newest(&mut batch, region, machine_now_ms() - self.began_ms);
+                        keep_newest(&mut batch, region, self.clock.elapsed_ms());
                     }
                     since = Since::Position(batch.end);
                     batches.send(Some(batch)).await.ok()?;

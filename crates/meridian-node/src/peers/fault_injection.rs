@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use meridian_kms::{PreflightAnswer, PreflightQuestion, RegionName, Standing};
 use meridian_raft::{NodeId, Transport, TransportError};
@@ -12,6 +13,7 @@ use meridian_serving::time_limits;
 use crate::faults::active_faults::ActiveFaults;
 use crate::faults::messages::{Delivery, MessageFailure};
 use crate::peers::links::{LinkError, Links, PUSH_TIMEOUT};
+use crate::time::pending_work::Dependencies;
 use crate::topology::node_name::node_name;
 
 /// Links between regions with the faults of this side injected.
@@ -35,12 +37,21 @@ impl<L: Links> FaultyLinks<L> {
         send: impl Fn(&L) -> BoxFuture<'static, Result<T, LinkError>> + Send + Sync + 'static,
     ) -> BoxFuture<'static, Result<T, LinkError>> {
         let (inner, faults) = (self.inner.clone(), self.faults.clone());
+        let work = faults.clock.work().clone();
+        let dependencies = Dependencies {
+            node: Some((self.from.clone(), self.node)),
+            peer: Some(to.clone()),
+        };
+        let send = move || {
+            let guard = work.begin_with(dependencies.clone());
+            send(&inner).inspect(|_| drop(guard)).boxed()
+        };
         let (from, to, node) = (self.from.to_string(), to.to_string(), self.node);
         Box::pin(async move {
             faults.resumed(&from, node).await;
             let again = Delivery::AtLeastOnce;
             let way = (from.as_str(), to.as_str());
-            let answer = faults.over(way, bytes, again, timeout, move || send(&inner));
+            let answer = faults.over(way, bytes, again, timeout, send);
             answer.await.map_err(|lost| match lost {
                 MessageFailure::Failed(error) => error,
                 MessageFailure::OnTheWay => LinkError(format!("timed out waiting for {to}")),

@@ -9,8 +9,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{Stream, StreamExt as _};
-use meridian_api::machine_now_ms;
-use meridian_chaos::Faults;
 use meridian_proto::node::v1::{GetFaultsRequest, SetFaultsRequest};
 use tokio::time::{sleep, timeout};
 
@@ -40,7 +38,7 @@ impl FaultSync {
         if self.peers.is_empty() {
             return;
         }
-        let (version, _) = self.faults.versioned();
+        let version = self.faults.versioned().version;
         let attempts = self.peers.iter().map(|peer| {
             let (sync, peer) = (self.clone(), peer.clone());
             tokio::spawn(async move {
@@ -63,12 +61,12 @@ impl FaultSync {
     }
 
     async fn send_to(&self, peer: &str, version: i64) -> Delivery {
-        let (current, faults) = self.faults.versioned();
-        let (true, Ok(mut client)) = (current == version, self.directory.client(peer)) else {
+        let set = self.faults.versioned();
+        let (true, Ok(mut client)) = (set.version == version, self.directory.client(peer)) else {
             // A later change has its own delivery, or the node is no longer a member.
             return Delivery::Done;
         };
-        let request = client.set_faults(SetFaultsRequest { faults, version });
+        let request = client.set_faults(set);
         match timeout(ATTEMPT_TIMEOUT, request).await {
             Ok(Ok(_)) => Delivery::Done,
             // The node takes no faults.
@@ -99,9 +97,12 @@ impl FaultSync {
         let mut client = self.directory.client(peer).ok()?;
         let response = timeout(RESPONSE_TIMEOUT, client.get_faults(GetFaultsRequest {})).await;
         let response = response.ok()?.ok()?.into_inner();
-        let faults = Faults::from_proto(response.faults, machine_now_ms()).ok()?;
-        self.faults.replace_if_newer(response.version, &faults);
-        Some(())
+        let set = SetFaultsRequest {
+            faults: response.faults,
+            version: response.version,
+            skipped_ms: response.skipped_ms,
+        };
+        self.faults.replace_if_newer(set).ok()
     }
 }
 

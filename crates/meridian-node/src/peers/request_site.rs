@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use meridian_api::machine_now_ms;
 use meridian_chaos::Faults;
 use meridian_chaos::explain::{
     Applied, ClusterFacts, Evidence, RequestEnd, RequestOutcome, explain,
@@ -34,7 +33,7 @@ impl RequestSite {
         RequestTrace {
             operation: operation.to_owned(),
             key: None,
-            arrived: (self.faults.current(), machine_now_ms()),
+            arrived: (self.faults.current(), self.faults.clock.now_ms()),
         }
     }
 
@@ -60,7 +59,7 @@ impl RequestSite {
         let cluster = ClusterFacts {
             faults: [
                 trace.arrived.clone(),
-                (self.faults.current(), machine_now_ms()),
+                (self.faults.current(), self.faults.clock.now_ms()),
             ],
             has_all_states: self.directory.is_in_process(),
             states,

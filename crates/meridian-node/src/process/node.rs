@@ -174,6 +174,7 @@ impl RunningNode {
             seeding: self.process.seeding.clone(),
             accepts_calls: self.accepts_calls.clone(),
             allow_chaos: config.allow_chaos,
+            due_work: self.process.chaos(true).due_work(),
             events: self.process.recent_events.clone(),
             requests: self.process.request_log.clone(),
             listen_address: self.ports.address.to_string(),
@@ -241,13 +242,14 @@ fn spawn_tasks(
 ) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
     tasks.spawn(cache_eviction::run(node.view.clone(), vault.clone()));
-    tasks.spawn(stale_views::run(node.clone()));
+    let work = process.faults.clock.work();
+    tasks.spawn(work.track(stale_views::run(node.clone())));
     if !process.directory.is_in_process() {
         tasks.spawn(clock_check::run(node.clone()));
     }
-    tasks.spawn(ticker::run(node.clone(), vault.clone()));
+    tasks.spawn(work.track(ticker::run(node.clone(), vault.clone())));
     let node = node.clone();
-    tasks.spawn(feeder::run(Feeder { node, vault, links }));
+    tasks.spawn(work.track(feeder::run(Feeder { node, vault, links })));
     tasks
 }
 
@@ -283,6 +285,7 @@ async fn start_raft(
         Region::new(region.clone()),
         generation,
         process.audit.clone(),
+        faults.clock.clone(),
     );
     let mut group = group_config(config, process);
     group.memory = memory;

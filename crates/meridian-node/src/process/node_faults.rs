@@ -5,6 +5,7 @@ use std::time::Duration;
 use meridian_chaos::Faults;
 
 use crate::process::node::RunningNode;
+use crate::time::timers::TimerKind;
 
 impl RunningNode {
     /// Waits until a fault wants this node dead.
@@ -12,7 +13,7 @@ impl RunningNode {
         self.wait_until_down(true).await;
         let node = self.kms().node();
         let (region, faults) = (node.region.as_str(), node.faults.current());
-        let mut here = faults.there_in(region, meridian_api::machine_now_ms());
+        let mut here = faults.there_in(region, node.faults.clock.now_ms());
         if let Some(crash) = here.find(|it| it.is_crash() && it.is_at_node(region, node.id)) {
             node.faults
                 .lasting
@@ -27,6 +28,7 @@ impl RunningNode {
         let asking = async {
             loop {
                 self.process.chaos(true).sync().fetch_all().await;
+                // real time: polls other processes.
                 tokio::time::sleep(PAUSE).await;
             }
         };
@@ -51,7 +53,7 @@ impl RunningNode {
         let healed = |set: &Faults, now| set.condition(region, id, now).start_delay_ms == 0;
         tokio::select! {
             () = node.faults.until(healed) => {}
-            () = tokio::time::sleep(Duration::from_millis(delay_ms)) => {}
+            () = node.faults.clock.sleep(Duration::from_millis(delay_ms), TimerKind::Deadline) => {}
         }
     }
 

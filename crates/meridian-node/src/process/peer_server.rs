@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use meridian_api::{CallError, Kms, OutcomeSlot, machine_now_ms};
+use meridian_chaos::Fault;
 use meridian_chaos::explain::ExpiredMaterial;
-use meridian_chaos::{Fault, Faults};
 use meridian_crypto::{MaterialId, OsEntropy};
 use meridian_kms::Origin;
 use meridian_kms::{
@@ -23,6 +23,7 @@ use prost::Message as _;
 use tokio::sync::RwLock;
 use tonic::{Request as Call, Response as Reply, Status};
 
+use crate::admin::due_work::DueWork;
 use crate::events::recent_events::RecentEvents;
 use crate::health::node::{check_leader, check_node};
 use crate::monitoring::remote_events;
@@ -48,6 +49,7 @@ pub struct PeerServer {
     pub accepts_calls: Arc<RwLock<bool>>,
     /// May faults be injected and time be moved?
     pub allow_chaos: bool,
+    pub due_work: DueWork,
     /// What it has noticed.
     pub events: Arc<RecentEvents>,
     pub requests: Arc<RequestLog>,
@@ -303,7 +305,9 @@ impl Node for PeerServer {
             applied_index: status.applied,
             snapshot_index: status.snapshot.unwrap_or_default(),
             listen_address: self.listen_address.clone(),
-            clock_offset_ms: self.node.view.applied().clock_offset_ms(),
+            clock_offset_ms: self.node.view.applied().clock_offset_ms()
+                + self.node.faults.clock.skipped_ms(),
+            // real time: nodes compare the clocks of their machines.
             clock_ms: machine_now_ms(),
         }))
     }
@@ -333,9 +337,11 @@ impl Node for PeerServer {
         call: Call<v1::SetFaultsRequest>,
     ) -> PeerResult<v1::SetFaultsResponse> {
         self.check_allowed()?;
-        let v1::SetFaultsRequest { faults, version } = call.into_inner();
-        let faults = Faults::from_proto(faults, machine_now_ms()).map_err(invalid)?;
-        self.node.faults.replace_if_newer(version, &faults);
+        self.node
+            .faults
+            .replace_if_newer(call.into_inner())
+            .map_err(invalid)?;
+        self.due_work.keep_stale_views().await;
         Ok(Reply::new(v1::SetFaultsResponse {}))
     }
 
@@ -376,8 +382,24 @@ impl Node for PeerServer {
     }
 
     async fn get_faults(&self, _: Call<v1::GetFaultsRequest>) -> PeerResult<v1::GetFaultsResponse> {
-        let (version, faults) = self.node.faults.versioned();
-        Ok(Reply::new(v1::GetFaultsResponse { faults, version }))
+        let v1::SetFaultsRequest {
+            faults,
+            version,
+            skipped_ms,
+        } = self.node.faults.versioned();
+        Ok(Reply::new(v1::GetFaultsResponse {
+            faults,
+            version,
+            skipped_ms,
+        }))
+    }
+
+    async fn step_clock(
+        &self,
+        call: Call<v1::StepClockRequest>,
+    ) -> PeerResult<v1::StepClockResponse> {
+        self.check_allowed()?;
+        Ok(Reply::new(self.due_work.step(call.into_inner()).await))
     }
 
     async fn advance_clock(
@@ -439,6 +461,7 @@ impl PeerServer {
             let mut views = self.node.view.follow();
             let done = views.wait_for(|region| !is_due(region));
             // There may be very much of it.
+            // real time: waits for commits.
             let _ = tokio::time::timeout(CARRIED_OUT_WITHIN, done).await;
         }
     }

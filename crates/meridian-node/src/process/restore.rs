@@ -68,7 +68,7 @@ impl Snapshot {
             .seed_file
             .as_deref()
             .map(|it| read_seed(it, &placement));
-        let access = Access::of(seed.transpose()?.as_ref(), None)?;
+        let access = Access::of(seed.transpose()?.as_ref(), None, Default::default())?;
         self.check_enforcement(access.is_enforced(), "set seed_file to the same file")
     }
 }

@@ -64,6 +64,7 @@ impl Process {
         let events = EventStream {
             here: self.recent_events.clone(),
             remote: RemoteEvents {
+                clock: self.faults.clock.clone(),
                 directory: self.directory.clone(),
                 regions: self.regions.clone(),
             },

@@ -20,6 +20,7 @@ use crate::http::replays::Replays;
 use crate::requests::listener::RequestListener;
 use crate::serving::wrapping_keys::SpareWrappingKeys;
 use crate::snapshot::Snapshot;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// How the nodes of a process behave, whichever command has started them. Pass it on whole, and
 /// read a field only where it takes effect.
@@ -44,6 +45,8 @@ pub struct ClusterSettings {
     pub throttle: Option<f64>,
     /// Where to write the history. The cluster must not have any data yet.
     pub record: Option<PathBuf>,
+    /// The emulated clock, for a caller that needs it before the start. Clusters cannot share one.
+    pub clock: Option<EmulatedClock>,
     pub audit: AuditFiles,
     pub xks: XksSettings,
     pub attestation_root_file: Option<PathBuf>,

@@ -34,6 +34,7 @@ use crate::serving::blocking_pool::BlockingPool;
 use crate::serving::wrapping_keys::{SpareWrappingKeys, WrappingKeys};
 use crate::snapshot::Snapshot;
 use crate::state::region_states::States;
+use crate::time::emulated_clock::EmulatedClock;
 use crate::topology::addresses::RegionAddresses;
 
 #[derive(Clone)]
@@ -117,7 +118,8 @@ impl Process {
             None => settings.read_seed(first_region)?,
             seed => seed,
         };
-        let access = Access::of(seed.as_ref(), settings.throttle)?;
+        let clock = settings.clock.clone().unwrap_or_default();
+        let access = Access::of(seed.as_ref(), settings.throttle, clock.clone())?;
         if !settings.public && !access.is_enforced() {
             let open = nodes.iter().find_map(NodeConfig::reachable_port);
             if let Some(address) = open {
@@ -127,10 +129,10 @@ impl Process {
         for directory in nodes.iter().filter_map(|node| node.data_dir.as_deref()) {
             create_private_dir(directory)?;
         }
-        let recorder = recorder(node, &settings, &parts)?;
+        let recorder = recorder(node, &settings, &parts, &clock)?;
         let directory = Arc::new(Directory::new(parts.regions, parts.network));
         let generation = CurrentGeneration::new(&directory, recorder);
-        let faults = ActiveFaults::default();
+        let faults = ActiveFaults::new(clock.clone());
         let connection_limiter = resource_limits::connection_limiter();
         resource_limits::no_core_dumps();
         let wrapping_keys = Arc::new(WrappingKeys::new(parts.spare_wrapping_keys));
@@ -141,6 +143,7 @@ impl Process {
         });
         Ok(Process {
             iam: Arc::new(IamState {
+                clock: clock.clone(),
                 generation: generation.clone(),
                 principals: access.principals.clone(),
                 vault: parts.secrets.vault(&node.region),
@@ -161,7 +164,7 @@ impl Process {
             faults,
             quiescence: RegionQuiescence::default(),
             chaos_rules: Arc::default(),
-            recent_events: Arc::default(),
+            recent_events: Arc::new(RecentEvents::new(clock)),
             generation,
             lifecycle: Arc::default(),
             access,
@@ -193,15 +196,16 @@ fn recorder(
     node: &NodeConfig,
     settings: &ClusterSettings,
     parts: &ProcessParts,
+    clock: &EmulatedClock,
 ) -> anyhow::Result<Option<Recorder>> {
     let regions = parts.regions.iter().map(|places| places.region.clone());
     let regions = &regions.collect::<Vec<_>>();
     let (path, recorder) = match (&settings.record, &node.record_dir) {
-        (Some(file), _) => (file, Recorder::create(file, regions)),
+        (Some(file), _) => (file, Recorder::create(file, regions, clock)),
         (None, Some(directory)) => {
             let place = (&node.region, node.node_id);
             let secret = parts.secrets.cluster();
-            let part = Recorder::create_part(directory, regions, place, &secret);
+            let part = Recorder::create_part(directory, regions, place, &secret, clock);
             (directory, part)
         }
         (None, None) => return Ok(None),

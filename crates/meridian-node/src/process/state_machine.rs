@@ -13,6 +13,7 @@ use crate::audit::audit_log::AuditLog;
 use crate::recorder::Recorder;
 use crate::routing::generation::Generation;
 use crate::state::region_states::RegionStates;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// Applies committed entries and publishes each new value of the region.
 pub struct RegionMachine {
@@ -21,6 +22,8 @@ pub struct RegionMachine {
     states: Arc<RegionStates>,
     recorder: Option<(Arc<Recorder>, usize)>,
     audit: Option<Arc<AuditLog>>,
+    clock: EmulatedClock,
+    is_in_process: bool,
 }
 
 impl RegionMachine {
@@ -30,6 +33,7 @@ impl RegionMachine {
         region: Region,
         generation: &Generation,
         audit: Option<Arc<AuditLog>>,
+        clock: EmulatedClock,
     ) -> (RegionMachine, watch::Receiver<Arc<Region>>) {
         let (view, published) = watch::channel(Arc::new(region.clone()));
         generation.states.add(&published.borrow());
@@ -43,11 +47,18 @@ impl RegionMachine {
             states: generation.states.clone(),
             recorder,
             audit,
+            clock,
+            is_in_process: generation.directory.is_in_process(),
         };
         (machine, published)
     }
 
     fn publish(&mut self) {
+        match self.is_in_process {
+            true => self.clock.restore_date(self.region.skipped_ms()),
+            // The node may have missed a skip.
+            false => self.clock.jump_to(self.region.skipped_ms()),
+        }
         self.states.deduplicate(&mut self.region);
         let region = Arc::new(self.region.clone());
         self.states.update(&region);
@@ -148,6 +159,8 @@ mod tests {
             states: states.clone(),
             recorder: None,
             audit: None,
+            clock: EmulatedClock::default(),
+            is_in_process: true,
         })
     }
 

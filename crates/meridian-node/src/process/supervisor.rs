@@ -195,9 +195,10 @@ impl RunningNodes {
             faults: self.process.faults.clone(),
             metrics: self.process.metrics.clone(),
         };
-        observers.spawn(observe(observer));
+        let work = self.process.faults.clock.work();
+        observers.spawn(work.track(observe(observer)));
         if let Some(recorder) = self.process.recorder() {
-            observers.spawn(follow_faults(recorder, self.process.faults.clone()));
+            observers.spawn(work.track(follow_faults(recorder, self.process.faults.clone())));
         }
     }
 
@@ -338,7 +339,7 @@ impl Supervisor {
     async fn keep(mut self, node: Option<RunningNode>) -> StoppedNode {
         let (process, region) = (self.process.clone(), self.config.region.clone());
         let ports = tokio::select! {
-            ports = self.run(node) => ports,
+            ports = process.faults.clock.work().track(self.run(node)) => ports,
             never = process.quiescence.follow_faults(&region, &process.faults) => match never {},
         };
         let config = self.config;
@@ -369,11 +370,13 @@ impl Supervisor {
                 }
                 return Some(node.stop().await);
             }
+            let stopping = self.process.faults.clock.work().begin();
             let mut ports = node.stop().await;
             match self.process.directory.is_in_process() {
                 true => ports.close().await,
                 false => self.open_ports = Some(ports),
             }
+            drop(stopping);
             let down = async {
                 if let Ended::Failed(why) = ended {
                     tracing::error!(%region, node = id, why, "node failed; restarting");
@@ -423,6 +426,7 @@ impl Supervisor {
     /// Starts the node. One that replaces another finds nothing of what that one has kept.
     async fn start(&mut self, replaces: bool) -> anyhow::Result<RunningNode> {
         let (process, config) = (&self.process, &self.config);
+        let _starting = process.faults.clock.work().begin();
         if replaces {
             self.memory = Memory::default();
             if let Some(data_dir) = &config.data_dir {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use meridian_api::machine_now_ms;
 use meridian_chaos::Fault;
 use meridian_judge::history::HistoryEvent;
 
@@ -28,7 +27,7 @@ impl Recorder {
     /// Writes which faults have ended and begun since the last call. Returns the active ones.
     pub fn write_faults(&self, counted: &ActiveFaults) -> BTreeMap<String, Fault> {
         let mut state = self.state();
-        let after = active(&counted.current(), machine_now_ms());
+        let after = active(&counted.current(), counted.clock.now_ms());
         let before = std::mem::replace(&mut state.faults, after.clone());
         let at_ms = state.journal.now_ms();
         for (id, fault) in &before {

@@ -4,20 +4,20 @@
 use std::fs::{File, OpenOptions};
 use std::io::{BufReader, ErrorKind, Read, Seek, SeekFrom, Take, Write};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 
 use meridian_judge::history::HistoryEvent;
 use meridian_judge::record::{VERSION, header, seen_line};
 use meridian_kms::RegionName;
 
 use crate::recorder::part::{Header, Note, header_line, note_line};
+use crate::time::emulated_clock::EmulatedClock;
 
 /// A history while it is written.
 pub struct Journal {
     /// `None` once another journal has taken it over.
     file: Option<File>,
     path: PathBuf,
-    began: Instant,
+    clock: EmulatedClock,
     bytes: u64,
     /// One node writes what it knows, to be put together with what others write.
     is_part: bool,
@@ -39,8 +39,12 @@ impl Journal {
     ///
     /// # Errors
     /// It cannot be written, or holds something.
-    pub fn create(path: &Path, regions: &[RegionName]) -> std::io::Result<Journal> {
-        let mut journal = Journal::begin(path, &header(regions, VERSION), false)?;
+    pub fn create(
+        path: &Path,
+        regions: &[RegionName],
+        clock: &EmulatedClock,
+    ) -> std::io::Result<Journal> {
+        let mut journal = Journal::begin(path, &header(regions, VERSION), false, clock)?;
         journal.header = Some((VERSION, regions.to_vec()));
         Ok(journal)
     }
@@ -49,13 +53,22 @@ impl Journal {
     ///
     /// # Errors
     /// It cannot be written.
-    pub fn create_part(directory: &Path, header: &Header) -> std::io::Result<Journal> {
+    pub fn create_part(
+        directory: &Path,
+        header: &Header,
+        clock: &EmulatedClock,
+    ) -> std::io::Result<Journal> {
         std::fs::create_dir_all(directory)?;
         let path = directory.join(header.file_name());
-        Journal::begin(&path, &header_line(header), true)
+        Journal::begin(&path, &header_line(header), true, clock)
     }
 
-    fn begin(path: &Path, first: &str, is_part: bool) -> std::io::Result<Journal> {
+    fn begin(
+        path: &Path,
+        first: &str,
+        is_part: bool,
+        clock: &EmulatedClock,
+    ) -> std::io::Result<Journal> {
         let mut options = OpenOptions::new();
         let mut file = options
             .create(true)
@@ -70,7 +83,7 @@ impl Journal {
         Ok(Journal {
             file: Some(file),
             path: path.to_owned(),
-            began: Instant::now(),
+            clock: clock.clone(),
             bytes: first.len() as u64,
             is_part,
             header: None,
@@ -85,6 +98,7 @@ impl Journal {
             path: self.path.clone(),
             header: self.header.take(),
             broken: self.broken.clone(),
+            clock: self.clock.clone(),
             ..*self
         }
     }
@@ -96,7 +110,7 @@ impl Journal {
 
     /// Milliseconds since it began.
     pub fn now_ms(&self) -> i64 {
-        i64::try_from(self.began.elapsed().as_millis()).unwrap_or(i64::MAX)
+        self.clock.elapsed_ms()
     }
 
     /// One more thing was seen.
@@ -113,9 +127,12 @@ impl Journal {
             });
         }
         let line = match self.is_part {
-            true => note_line(Note::Seen {
-                seen: Box::new(seen.clone()),
-            }),
+            true => note_line(
+                self.clock.skipped_ms(),
+                Note::Seen {
+                    seen: Box::new(seen.clone()),
+                },
+            ),
             false => seen_line(seen),
         };
         self.append(&line);
@@ -124,7 +141,7 @@ impl Journal {
     /// What only a part has to say.
     pub fn note(&mut self, note: Note) {
         debug_assert!(self.is_part, "a history has no notes");
-        self.append(&note_line(note));
+        self.append(&note_line(self.clock.skipped_ms(), note));
     }
 
     fn append(&mut self, line: &str) {

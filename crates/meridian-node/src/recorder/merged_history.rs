@@ -22,6 +22,7 @@ pub struct MergedHistory {
     regions: Vec<RegionName>,
     began_ns: u64,
     now_ns: u64,
+    skipped_ms: i64,
     seen: Vec<HistoryEvent>,
     calls: u64,
     /// Calls under way.
@@ -63,6 +64,7 @@ impl MergedHistory {
         MergedHistory {
             began_ns,
             now_ns: began_ns,
+            skipped_ms: 0,
             seen: Vec::new(),
             calls: 0,
             open: BTreeMap::new(),
@@ -133,6 +135,7 @@ impl MergedHistory {
     /// It has applied another entry than another node.
     pub fn note(&mut self, part: usize, header: &Header, line: Line) -> anyhow::Result<()> {
         self.now_ns = line.ns;
+        self.skipped_ms = self.skipped_ms.max(line.skipped_ms.unwrap_or(0));
         match line.note {
             Note::Seen { seen } => self.saw(part, *seen),
             Note::Called {
@@ -339,7 +342,7 @@ impl MergedHistory {
 
     fn now_ms(&self) -> i64 {
         let ms = self.now_ns.saturating_sub(self.began_ns) / 1_000_000;
-        i64::try_from(ms).unwrap_or(i64::MAX)
+        self.skipped_ms.saturating_add_unsigned(ms)
     }
 
     /// The history. It ends healed if there are no faults then, and no region

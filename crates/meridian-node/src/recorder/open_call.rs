@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use meridian_api::{CallError, machine_now_ms};
+use meridian_api::CallError;
 use meridian_chaos::Faults;
 use meridian_chaos::explain::RequestOutcome;
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
@@ -113,6 +113,7 @@ impl Recorder {
             request_id: caller.request_id.clone(),
             operation,
             asked,
+            // real time: how long the client has waited.
             began: Instant::now(),
             sound: soundness(node).filter(|_| injection.is_none()),
             refused,
@@ -272,7 +273,7 @@ fn soundness(node: &RaftNode) -> Option<(NodeId, u64)> {
     if node
         .faults
         .current()
-        .is_any_in(node.region.as_str(), machine_now_ms())
+        .is_any_in(node.region.as_str(), node.faults.clock.now_ms())
     {
         return None;
     }
@@ -286,7 +287,7 @@ fn is_stale(node: &RaftNode) -> bool {
 
 fn longest_lag_ms(node: &RaftNode) -> Option<u64> {
     let faults = node.faults.current();
-    faults.longest_lag_ms(node.region.as_str(), node.id, machine_now_ms())
+    faults.longest_lag_ms(node.region.as_str(), node.id, node.faults.clock.now_ms())
 }
 
 /// The place in the log of the oldest view that a fault has this node answer

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::recorder::reading::UpgradedLines;
 
-/// The version that is written. Version 1 has no outcomes of requests.
-const VERSION: u32 = 4;
+/// The version that is written. Version 1 has no outcomes of requests, and 4 no skipped time.
+const VERSION: u32 = 5;
 
 /// The name that the first line begins with.
 const FORMAT: &str = "meridian part";
@@ -61,6 +61,9 @@ impl Header {
 pub struct Line {
     /// When it was written, on the machine's monotonic clock.
     pub ns: u64,
+    /// How much time the node had skipped by then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped_ms: Option<i64>,
     /// What it says.
     #[serde(flatten)]
     pub note: Note,
@@ -146,9 +149,10 @@ pub fn header_line(header: &Header) -> String {
 }
 
 /// The line of a note that is taken at this moment, with its end.
-pub fn note_line(note: Note) -> String {
+pub fn note_line(skipped_ms: i64, note: Note) -> String {
     text(&Line {
         ns: monotonic_ns(),
+        skipped_ms: (skipped_ms != 0).then_some(skipped_ms),
         note,
     })
 }
@@ -169,8 +173,8 @@ pub fn read_header(path: &Path) -> anyhow::Result<Header> {
     let header: Header = serde_json::from_str(&first)
         .with_context(|| format!("{name} is not a node history file"))?;
     anyhow::ensure!(
-        header.format == FORMAT && matches!(header.version, 1 | VERSION),
-        "{name} is not a node history file of version 1 or {VERSION}"
+        header.format == FORMAT && matches!(header.version, 1 | 4 | VERSION),
+        "{name} is not a node history file of version 1, 4 or {VERSION}"
     );
     let known = header.regions.len();
     anyhow::ensure!(

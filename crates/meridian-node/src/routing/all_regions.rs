@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
 
-use meridian_api::{Cluster, Kms, machine_now_ms};
+use meridian_api::{Cluster, Kms};
 use meridian_kms::RegionName;
 use meridian_kms::iam::{GET_CALLER_IDENTITY, IssuedKey};
 use meridian_raft::NodeId;
@@ -14,7 +14,7 @@ use crate::peers::directory::Directory;
 use crate::peers::remote_kms::RemoteKms;
 use crate::peers::request_site::RequestSite;
 use crate::routing::generation::CurrentGeneration;
-use crate::routing::interception::{BeforeCall, InterceptedRegion};
+use crate::routing::interception::{BeforeCall, InterceptedRegion, OnMessage};
 use crate::routing::local_region::LocalRegion;
 use crate::routing::new_region::{NewRegion, RegionStarterSlot};
 use crate::serving::kms::NodeKms;
@@ -23,7 +23,7 @@ pub struct AllRegions {
     here: RwLock<BTreeMap<RegionName, Arc<LocalRegion>>>,
     directory: Arc<Directory>,
     faults: ActiveFaults,
-    before_call: OnceLock<BeforeCall>,
+    before_call: OnceLock<(BeforeCall, OnMessage)>,
     generation: CurrentGeneration,
     starter: RegionStarterSlot,
 }
@@ -117,8 +117,8 @@ impl AllRegions {
     }
 
     /// Has this done before a region of this process gets a client's call, from now on.
-    pub fn before_each_call(&self, before: BeforeCall) {
-        let is_first = self.before_call.set(before).is_ok();
+    pub fn before_each_call(&self, before: BeforeCall, on_message: OnMessage) {
+        let is_first = self.before_call.set((before, on_message)).is_ok();
         assert!(is_first, "a process has one interceptor");
     }
 
@@ -155,10 +155,12 @@ impl Cluster for AllRegions {
         if let Some((name, region)) = self.read().get_key_value(name) {
             let region: Arc<dyn Kms> = match self.before_call.get() {
                 None => region.clone(),
-                Some(before) => Arc::new(InterceptedRegion {
+                Some((before, on_message)) => Arc::new(InterceptedRegion {
                     name: name.clone(),
                     region: region.clone(),
                     before: before.clone(),
+                    on_message: on_message.clone(),
+                    clock: self.faults.clock.clone(),
                 }),
             };
             return Some((name.clone(), region));
@@ -184,10 +186,22 @@ impl Cluster for AllRegions {
         Some(kms)
     }
 
+    fn request_arrived(&self, invocation: &str) {
+        if let Some((_, on_message)) = self.before_call.get() {
+            on_message(invocation, None);
+        }
+    }
+
+    fn client_skipped_ms(&self) -> i64 {
+        self.faults.clock.client_skipped_ms()
+    }
+
     fn has_identity_fault(&self, region: &str) -> bool {
-        self.faults
-            .current()
-            .targets_operation(region, GET_CALLER_IDENTITY, machine_now_ms())
+        self.faults.current().targets_operation(
+            region,
+            GET_CALLER_IDENTITY,
+            self.faults.clock.now_ms(),
+        )
     }
 
     fn holder(&self, region: &str, id: &str, token: Option<&str>) -> Option<IssuedKey> {

@@ -1,17 +1,21 @@
 //! Lets the harness see each call of a client before and after the region serves it.
 
-use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Arc, LazyLock};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, KeyRef, RegionName, Request, Response, StoreRef};
 use meridian_proto::v1::WatchKeySetRequest;
+use zeroize::Zeroizing;
 
 use crate::faults::injection::Injection;
 use crate::recorder::request_facts::key_of;
 use crate::routing::local_region::LocalRegion;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// A client's call that a region is about to get.
 #[derive(Clone, Debug)]
@@ -22,6 +26,8 @@ pub struct ArrivingCall {
     pub operation: String,
     /// The key that it is about, as the region finds it.
     pub key: Option<KeyRef>,
+    /// Equal for KMS reads with the same parameters.
+    pub digest: Option<u64>,
     /// Whether it names its key by an alias.
     pub by_alias: bool,
     pub details: CallDetails,
@@ -72,19 +78,53 @@ pub struct Interception {
 /// Runs before a region gets a call.
 pub type BeforeCall = Arc<dyn Fn(ArrivingCall) -> BoxFuture<'static, Interception> + Send + Sync>;
 
+/// Gets the invocation ID of what [`BeforeCall`] does not see: a lookup, a request that is rejected
+/// before it reaches the region, or a stream, with the number of its messages so far.
+pub type OnMessage = Arc<dyn Fn(&str, Option<u64>) + Send + Sync>;
+
 /// A region whose calls are intercepted.
 pub struct InterceptedRegion {
     pub name: RegionName,
     pub region: Arc<LocalRegion>,
     pub before: BeforeCall,
+    pub on_message: OnMessage,
+    pub clock: EmulatedClock,
 }
 
 impl InterceptedRegion {
+    fn report_unseen(&self, caller: &Caller) {
+        if let Some(invocation) = &caller.invocation {
+            (self.on_message)(invocation, None);
+        }
+    }
+
+    fn soon(&self) -> SystemTime {
+        UNIX_EPOCH
+            + Duration::from_millis(self.clock.client_now_ms().unsigned_abs())
+            + SHORT_LIFETIME
+    }
+
+    /// Reports each message before time can jump any further. The end counts as one.
+    fn counted(&self, invocation: Arc<str>, states: KeySetStates) -> KeySetStates {
+        let (work, on_message) = (self.clock.work().clone(), self.on_message.clone());
+        let next = move |(mut states, sent): (KeySetStates, u64)| {
+            let (invocation, on_message) = (invocation.clone(), on_message.clone());
+            work.track(async move {
+                on_message(&invocation, Some(sent));
+                let state = states.next().await;
+                on_message(&invocation, Some(sent + 1));
+                Some((state?, (states, sent + 1)))
+            })
+        };
+        futures::stream::unfold((states, 0), next).fuse().boxed()
+    }
+
     fn arriving(&self, caller: &Caller, operation: &str) -> ArrivingCall {
         ArrivingCall {
             region: self.name.clone(),
             operation: operation.to_owned(),
             key: None,
+            digest: None,
             by_alias: false,
             details: CallDetails {
                 has_session: caller
@@ -100,6 +140,12 @@ impl InterceptedRegion {
     }
 }
 
+/// Keyed, because a request can have a plaintext.
+fn digest(request: &Request) -> u64 {
+    static HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    HASHER.hash_one(&*Zeroizing::new(request.encode_proto()))
+}
+
 impl Kms for InterceptedRegion {
     fn call(
         &self,
@@ -108,12 +154,14 @@ impl Kms for InterceptedRegion {
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<Response, CallError>> {
         if caller.is_lookup() {
+            self.report_unseen(&caller);
             return self.region.call(caller, request, outcome);
         }
         let view = self.region.pick().map(|kms| kms.node().view.applied());
         let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
         let mut arriving = ArrivingCall {
             key: view.and_then(|view| key_of(&caller, &request, &view)),
+            digest: (!request.operation().is_write()).then(|| digest(&request)),
             by_alias: request.named_keys().any(|it| it.contains("alias/")),
             target_region: target.into_iter().flatten().find_map(|it| it.parse().ok()),
             ..self.arriving(&caller, request.operation().name())
@@ -133,7 +181,7 @@ impl Kms for InterceptedRegion {
                 .call_with(caller, request, injection, outcome)
                 .await;
             if let (true, Ok(Response::GetParametersForImport(it))) = (expires_soon, &mut answer) {
-                it.parameters_valid_to = Some((SystemTime::now() + SHORT_LIFETIME).into());
+                it.parameters_valid_to = Some(self.soon().into());
             }
             if let Some(after) = after {
                 let outcome = match &answer {
@@ -171,7 +219,7 @@ impl Kms for InterceptedRegion {
             if let (true, Ok(xml)) = (expires_soon, &mut answer)
                 && let Some((start, end)) = xml.find("<Expiration>").zip(xml.find("</Expiration>"))
             {
-                let date = humantime::format_rfc3339_seconds(SystemTime::now() + SHORT_LIFETIME);
+                let date = humantime::format_rfc3339_seconds(self.soon());
                 xml.replace_range(start..end, &format!("<Expiration>{date}"));
             }
             if let Some(after) = after {
@@ -189,6 +237,7 @@ impl Kms for InterceptedRegion {
         error: &CallError,
         outcome: &OutcomeSlot,
     ) {
+        self.report_unseen(caller);
         self.region.rejected(caller, request, error, outcome);
     }
 
@@ -214,6 +263,16 @@ impl Kms for InterceptedRegion {
         request: WatchKeySetRequest,
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        self.region.watch_key_set(caller, request, outcome)
+        let invocation = caller.invocation.as_deref().map(Arc::from);
+        let opened = self.region.watch_key_set(caller, request, outcome);
+        let Some(invocation) = invocation else {
+            return opened;
+        };
+        Box::pin(async move {
+            let states = opened
+                .await
+                .inspect_err(|_| (self.on_message)(&invocation, None))?;
+            Ok(self.counted(invocation, states))
+        })
     }
 }

@@ -145,6 +145,7 @@ impl IamNode for IamCall<'_> {
             vault: &self.services.vault,
             entropy: &mut OsEntropy,
             now: node.now(&region),
+            ahead_of_clients_ms: node.faults.clock.ahead_of_clients_ms(),
             others: &others,
         })
     }

@@ -154,6 +154,7 @@ impl KeyWatch {
 
     async fn state(&mut self) -> Result<Option<KeySetState>, CallError> {
         if self.key.is_none() && self.target.exists_in(&self.regions.borrow_and_update()) {
+            let _work = self.target.services.node.begin_work();
             self.key = self.target.find_key().await?;
         }
         let Some(key) = &self.key else {

@@ -91,7 +91,7 @@ impl NodeKms {
             self.services.authorization.known(&known),
             vault,
             (id, token),
-            region.session_time(now),
+            region.session_time(now.plus_ms(-self.node().faults.clock.ahead_of_clients_ms())),
         )?;
         let secret = self.services.authorization.secret(vault, id);
         Some(IssuedKey { secret, holder })

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use meridian_api::machine_now_ms;
 use meridian_kms::{Region, RegionName};
 use meridian_serving::{Link, Peers};
 
 use crate::peers::leaders::Leaders;
 use crate::serving::services::Services;
+use crate::time::timers::TimerKind;
 
 impl Peers for Services {
     async fn state(&self) -> Arc<Region> {
@@ -25,7 +25,11 @@ impl Peers for Services {
 
     async fn link(&self, region: &RegionName) -> Link {
         let way = (self.node.region.as_str(), region.as_str());
-        Link::between(&self.node.faults.follow().borrow(), way, machine_now_ms())
+        Link::between(
+            &self.node.faults.follow().borrow(),
+            way,
+            self.node.faults.clock.now_ms(),
+        )
     }
 
     async fn any_has_leader(&self, regions: &BTreeSet<RegionName>) -> bool {
@@ -33,7 +37,11 @@ impl Peers for Services {
     }
 
     async fn sleep(&self, duration: Duration) {
-        tokio::time::sleep(duration).await;
+        self.node
+            .faults
+            .clock
+            .sleep(duration, TimerKind::Delay)
+            .await;
     }
 
     fn count_early_answer(&self) {

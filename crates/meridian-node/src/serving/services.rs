@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use meridian_api::{CallError, machine_now_ms};
+use meridian_api::CallError;
 use meridian_chaos::{CallEffects, IncomingCall, Service, call_key_names};
 use meridian_crypto::{AttestationRoot, Vault};
 use meridian_kms::{Caller, Change, CommitResult, Region, Request};
@@ -71,7 +71,7 @@ impl Services {
         if faults.is_calm() && injection.is_none() {
             return None;
         }
-        let by_key = faults.current().filters_calls_by_key(machine_now_ms());
+        let by_key = faults.current().filters_calls_by_key(faults.clock.now_ms());
         let names = |it| call_key_names(&self.node.view.applied(), caller, it);
         let call = IncomingCall {
             region: self.node.region.as_str(),

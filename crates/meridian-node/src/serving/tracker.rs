@@ -14,6 +14,8 @@ use crate::peers::request_site::{RequestSite, RequestTrace};
 use crate::recorder::open_call::OpenCall;
 use crate::serving::reset::interrupted;
 use crate::serving::services::Services;
+use crate::time::pending_work::WorkGuard;
+use crate::time::timers::TimerKind;
 
 /// How the history gets the request.
 pub(super) enum Recording {
@@ -46,6 +48,8 @@ pub(super) struct RequestTracker {
     recording: Recording,
     /// Taken when the request ends.
     slot: Option<OutcomeSlot>,
+    /// Makes a skip that has ended the delay wait for the request.
+    after_delay: Option<WorkGuard>,
 }
 
 impl RequestTracker {
@@ -68,6 +72,7 @@ impl RequestTracker {
             leader: services.node.known_leader(),
             recording,
             slot: Some(slot),
+            after_delay: None,
         }
     }
 
@@ -108,6 +113,7 @@ impl RequestTracker {
         }
         self.wait(Stage::Delayed, delay_ms).await;
         if hang {
+            self.after_delay = None;
             self.applied.stage = Stage::Hung;
             self.services.reset.received().await;
             return Err(interrupted());
@@ -126,8 +132,15 @@ impl RequestTracker {
     async fn wait(&mut self, stage: Stage, ms: u64) {
         self.applied.stage = stage;
         if ms > 0 {
-            let delay = tokio::time::sleep(Duration::from_millis(ms));
-            self.services.reset.unless_reset(delay).await;
+            let (node, clock) = (&self.services.node, &self.services.node.faults.clock);
+            let delay = clock.work().track(async {
+                clock
+                    .sleep(Duration::from_millis(ms), TimerKind::Delay)
+                    .await;
+                node.begin_work()
+            });
+            self.after_delay = None;
+            self.after_delay = self.services.reset.unless_reset(delay).await;
         }
     }
 

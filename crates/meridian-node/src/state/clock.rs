@@ -1,4 +1,4 @@
-//! The clock of a node: the machine's clock, plus what faults do to it, plus the offset from `clock
+//! The clock of a node: the emulated clock, plus what faults do to it, plus the offset from `clock
 //! advance`. The offset is part of the replicated region, so it survives a restart.
 //!
 //! The machine's clock can be wrong. It counts only while it agrees with those of most nodes of the
@@ -13,6 +13,7 @@ use meridian_kms::{Region, RegionClock, RegionName, Timestamp};
 use meridian_raft::NodeId;
 
 use crate::faults::active_faults::ActiveFaults;
+use crate::time::emulated_clock::EmulatedClock;
 
 /// How far the clocks of two machines may be apart.
 pub const APART_MAX_MS: i64 = 60_000;
@@ -41,7 +42,9 @@ impl Reading {
     /// Reads it now.
     pub fn take() -> Reading {
         Reading {
+            // real time: compared with other machines.
             clock_ms: machine_now_ms(),
+            // real time: shows that the clock was set.
             at: Instant::now(),
         }
     }
@@ -84,6 +87,7 @@ impl Clock {
         agreement.is_some_and(|agreed| {
             let passed = i64::try_from(agreed.at.elapsed().as_millis()).unwrap_or(i64::MAX);
             let expected = agreed.clock_ms.saturating_add(passed);
+            // real time: as in the reading.
             machine_now_ms().abs_diff(expected) <= APART_MAX_MS.unsigned_abs()
         })
     }
@@ -101,8 +105,13 @@ impl Clock {
         of_region.now(region, own)
     }
 
+    /// The cluster's clock, without this node's faults.
+    pub fn emulated(&self) -> &EmulatedClock {
+        &self.faults.clock
+    }
+
     fn own_ms(&self) -> i64 {
-        let now = machine_now_ms();
+        let now = self.emulated().now_ms();
         let condition = self.faults.condition(self.region.as_str(), self.node);
         if !condition.clock_frozen {
             if self.frozen_at_ms.load(Ordering::Relaxed) != 0 {

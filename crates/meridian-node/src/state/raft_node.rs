@@ -19,6 +19,7 @@ use crate::peers::directory::Directory;
 use crate::peers::request_site::RequestSite;
 use crate::state::region_states::RegionStates;
 use crate::state::view::View;
+use crate::time::pending_work::{Dependencies, WorkGuard};
 use crate::topology::node_name::node_name;
 
 /// How long to wait for the leader's read index. That takes up to three round trips: the request's
@@ -156,16 +157,30 @@ impl RaftNode {
     /// Proposes a change with this node's clock. Returns the log index and the
     /// agreed answer.
     pub async fn propose(&self, change: Change) -> Result<(u64, CommitResult), NotCommitted> {
+        let _work = self.begin_work();
         self.propose_entry(self.entry(change)).await
+    }
+
+    /// Keeps time from jumping, unless a fault stops this node.
+    pub fn begin_work(&self) -> WorkGuard {
+        self.faults.clock.work().begin_with(Dependencies {
+            node: Some((self.region.clone(), self.id)),
+            peer: None,
+        })
     }
 
     /// Encodes a change as a log entry with this node's time.
     pub fn entry(&self, change: Change) -> Bytes {
+        let skipped_ms = Some(self.faults.clock.skipped_ms()).filter(|ms| *ms != 0);
         let at = self.now(&self.view.applied());
         // Terms begin again where a backup was made, but in another process.
         let term = self.status.borrow().term;
         let leader = self.start_id.wrapping_add(term as u32);
-        Bytes::from(Entry::new(at, leader, change).encode())
+        let entry = Entry {
+            skipped_ms,
+            ..Entry::new(at, leader, change)
+        };
+        Bytes::from(entry.encode())
     }
 
     /// Proposes the result of [`RaftNode::entry`].

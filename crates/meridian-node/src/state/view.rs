@@ -4,7 +4,6 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use meridian_api::machine_now_ms;
 use meridian_kms::Region;
 use meridian_serving::Views;
 use tokio::sync::watch;
@@ -22,7 +21,7 @@ pub struct View {
 
 /// A value that is kept.
 struct PastView {
-    /// When it was seen, by the machine's clock, in milliseconds.
+    /// When it was seen, by the emulated clock, in milliseconds.
     at_ms: i64,
     /// All entries up to this place in the log are in it.
     index: u64,
@@ -47,7 +46,7 @@ impl View {
     /// How far the log goes in the value of so many milliseconds ago, at least;
     /// nothing if that is the newest.
     pub fn index_of_ms_ago(&self, lag_ms: u64) -> Option<u64> {
-        seen_ms_ago(&self.older(), lag_ms).map(|seen| seen.index)
+        seen_at(&self.older(), self.before(lag_ms)).map(|seen| seen.index)
     }
 
     /// Keeps the newest value, and older ones as long as reads may ask for
@@ -60,11 +59,11 @@ impl View {
             return;
         };
         older.push_back(PastView {
-            at_ms: machine_now_ms(),
+            at_ms: self.before(0),
             index,
             region: self.applied(),
         });
-        let at = before(lag_ms);
+        let at = self.before(lag_ms);
         // The first one is the answer while the second is too young.
         while older.get(1).is_some_and(|seen| seen.at_ms <= at) {
             older.pop_front();
@@ -92,6 +91,13 @@ impl View {
         Arc::new(advanced)
     }
 
+    fn before(&self, lag_ms: u64) -> i64 {
+        self.clock
+            .emulated()
+            .elapsed_ms()
+            .saturating_sub_unsigned(lag_ms)
+    }
+
     fn older(&self) -> MutexGuard<'_, VecDeque<PastView>> {
         self.older.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -103,18 +109,13 @@ impl Views for View {
     }
 
     fn of_ms_ago(&self, lag_ms: u64) -> Arc<Region> {
-        let older = seen_ms_ago(&self.older(), lag_ms).map(|seen| seen.region.clone());
+        let older = seen_at(&self.older(), self.before(lag_ms)).map(|seen| seen.region.clone());
         self.at_this_time(older.unwrap_or_else(|| self.applied()))
     }
 }
 
-/// The value of so many milliseconds ago, or the oldest.
-fn seen_ms_ago(older: &VecDeque<PastView>, lag_ms: u64) -> Option<&PastView> {
-    let at = before(lag_ms);
-    let seen = older.iter().rev().find(|seen| seen.at_ms <= at);
+/// The value at this time, or the oldest.
+fn seen_at(older: &VecDeque<PastView>, at_ms: i64) -> Option<&PastView> {
+    let seen = older.iter().rev().find(|seen| seen.at_ms <= at_ms);
     seen.or(older.front())
-}
-
-fn before(lag_ms: u64) -> i64 {
-    machine_now_ms().saturating_sub(i64::try_from(lag_ms).unwrap_or(i64::MAX))
 }

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use futures::future::{BoxFuture, try_join_all};
-use meridian_api::machine_now_ms;
 use meridian_chaos::Faults;
 use meridian_kms::RegionName;
 use meridian_scenario::seed::Seed;
@@ -177,7 +176,12 @@ impl Lifecycle {
         self.nodes.stop_observers().await;
         if let Some(recorder) = &recorder {
             recorder.write_faults(faults);
-            if faults.current().iter(machine_now_ms()).next().is_none() {
+            if faults
+                .current()
+                .iter(faults.clock.now_ms())
+                .next()
+                .is_none()
+            {
                 // The judge then checks convergence too, if the regions have nothing left to send.
                 recorder.healed();
             }
@@ -193,6 +197,7 @@ impl Lifecycle {
         if let Some(recorder) = &recorder {
             recorder.write_faults(faults);
         }
+        faults.clock.reset_date();
         process.generation.advance(&process.directory);
         process.wrapping_keys.reset();
         faults.reset_counts();

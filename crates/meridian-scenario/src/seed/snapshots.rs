@@ -53,6 +53,8 @@ impl SeededKey {
                 .collect(),
             materials,
             rotation: None,
+            rotation_ends: None,
+            creating_until: None,
             handing_over_to: None,
             on_demand_rotations: 0,
             reported: self

@@ -150,6 +150,7 @@ impl Regions {
         };
         let entry = |change| Entry {
             at,
+            skipped_ms: None,
             leader,
             change,
             rules,

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest, RegionTime};
+use meridian_client::Cluster;
+use meridian_proto::v1::{AdvanceClockRequest, GetClockRequest, RegionTime, SkipTimeRequest};
 use serde_json::{Value, json};
 
 use crate::args::ClientArgs;
@@ -22,7 +23,16 @@ pub struct ClockArgs {
 
 #[derive(Subcommand)]
 enum ClockCommand {
-    /// Advance the clock of every region
+    /// Let time pass for the whole cluster
+    ///
+    /// Rotations finish, delayed changes replicate, stale reads catch up and timed faults end, in
+    /// the same order as in real time. STS sessions stay valid.
+    Skip {
+        /// Time to skip, such as 1500ms or 10m
+        #[arg(value_name = "DURATION", value_parser = meridian_input::duration::parse)]
+        duration: Duration,
+    },
+    /// Advance the date of every region, while faults and lag stay as they are
     ///
     /// Deletions, expirations and automatic rotations that become due take effect. The clock cannot
     /// be set back. STS sessions expire too, unless you pass --keep-sessions.
@@ -78,6 +88,7 @@ pub async fn run(args: ClockArgs) -> anyhow::Result<()> {
             }
             regions
         }
+        ClockCommand::Skip { duration } => return skip(&cluster, console, duration).await,
         ClockCommand::Show => cluster.get_clock(GetClockRequest {}).await?.regions,
     };
     let mut table = Table::new(["REGION", "TIME"]);
@@ -90,6 +101,25 @@ pub async fn run(args: ClockArgs) -> anyhow::Result<()> {
         .map(|region| json!({"region": region.region, "now": time(region)}))
         .collect();
     console.document(&json!({"regions": documents}));
+    Ok(())
+}
+
+async fn skip(cluster: &Cluster, console: Console, duration: Duration) -> anyhow::Result<()> {
+    let milliseconds = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+    let response = cluster.skip_time(SkipTimeRequest { milliseconds }).await?;
+    let skipped = span::show(Duration::from_millis(milliseconds));
+    if let Some(why) = response.incomplete {
+        anyhow::bail!("skipped {skipped}, but not all that fell due has happened: {why}");
+    }
+    console.say(format!("skipped {skipped}"));
+    for region in &response.stopped_regions {
+        console.say(format!(
+            "a fault has stopped {region}, which catches up when the fault ends"
+        ));
+    }
+    console.document(
+        &json!({"skipped_ms": response.skipped_ms, "stopped_regions": response.stopped_regions}),
+    );
     Ok(())
 }
 

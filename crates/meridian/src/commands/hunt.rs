@@ -10,7 +10,7 @@ use anyhow::Context;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
 use meridian_escape::shell;
-use meridian_harness::{Control, Interrupt, Plan};
+use meridian_harness::{Control, Interrupt, Plan, SkipWaits};
 use meridian_hunt::{Baseline, Kind, Options, Report, Severity, hunt};
 
 use crate::args::OutputFormat;
@@ -64,6 +64,12 @@ pub struct HuntArgs {
     /// Run this shell command before each run, to reset state outside KMS
     #[arg(long, value_name = "COMMAND")]
     before_each: Option<OsString>,
+    /// Run in real time
+    ///
+    /// By default, Python and Node.js programs skip their waits for KMS as with `meridian test
+    /// --skip-waits`, unless that changes the results of the run without faults.
+    #[arg(long)]
+    no_skip_waits: bool,
     /// Lowest severity that makes the hunt exit with 1
     #[arg(long, value_enum, value_name = "SEVERITY", default_value_t = FailOn::Error)]
     fail_on: FailOn,
@@ -136,6 +142,9 @@ impl HuntArgs {
         self.cluster.apply_to(&mut plan.scenario);
         plan.set_command(&self.command);
         plan.app = self.app.options(&self.cluster);
+        if !self.no_skip_waits {
+            plan.app.skip_waits = SkipWaits::WithPlugin;
+        }
         let command = shell_line(&self.command);
         let options = Options {
             plan,

@@ -16,9 +16,12 @@ mod spread;
 mod timeout;
 mod wait;
 
+use std::cell::OnceCell;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use meridian_client::Cluster;
+use meridian_client::clock::{CommandClock, show_rounded};
 
 use crate::args::ClientArgs;
 use crate::console::Console;
@@ -77,35 +80,48 @@ impl KeyCommand {
 pub async fn run(args: KeyArgs) -> anyhow::Result<()> {
     let (wait, format) = (args.command.wait(), args.client.output);
     let resume = Resume::new(std::env::args_os().skip(1));
-    let work = Box::pin(dispatch(args, &resume));
-    match wait {
-        Some(wait) => wait.limit(work, &resume, format).await,
-        None => work.await,
+    let (clock, cluster) = (
+        CommandClock::start(wait.and_then(|it| it.timeout)),
+        OnceCell::new(),
+    );
+    let work = Box::pin(async {
+        let retry_timeout = wait.map_or(READ_RETRY_TIMEOUT, TimeoutArgs::retry_timeout);
+        let connected = args
+            .client
+            .connect()
+            .await?
+            .with_retry_timeout(retry_timeout);
+        let connected = match wait {
+            Some(it) => connected.with_clock(clock.clone(), it.skip_waits).await?,
+            None => connected,
+        };
+        dispatch(cluster.get_or_init(|| connected), args, &resume).await
+    });
+    let Some(wait) = wait else {
+        return work.await;
+    };
+    wait.limit(work, (&clock, &cluster), &resume, format)
+        .await?;
+    if wait.skip_waits {
+        let (emulated, real) = (show_rounded(clock.elapsed()), show_rounded(clock.real()));
+        Console::new(format).say(format!("{emulated} of emulated time took {real}"));
     }
+    Ok(())
 }
 
-async fn dispatch(args: KeyArgs, resume: &Resume) -> anyhow::Result<()> {
+async fn dispatch(cluster: &Cluster, args: KeyArgs, resume: &Resume) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
-    let retry_timeout = args
-        .command
-        .wait()
-        .map_or(READ_RETRY_TIMEOUT, TimeoutArgs::retry_timeout);
-    let cluster = args
-        .client
-        .connect()
-        .await?
-        .with_retry_timeout(retry_timeout);
     match args.command {
-        KeyCommand::Create(args) => create::run(&cluster, console, args, resume).await,
-        KeyCommand::Import(args) => import::run(&cluster, console, args, resume).await,
-        KeyCommand::Rotate(args) => rotate::run(&cluster, console, args, resume).await,
-        KeyCommand::Replicate(args) => members::replicate(&cluster, console, args, resume).await,
-        KeyCommand::Move(args) => members::move_primary(&cluster, console, args).await,
+        KeyCommand::Create(args) => create::run(cluster, console, args, resume).await,
+        KeyCommand::Import(args) => import::run(cluster, console, args, resume).await,
+        KeyCommand::Rotate(args) => rotate::run(cluster, console, args, resume).await,
+        KeyCommand::Replicate(args) => members::replicate(cluster, console, args, resume).await,
+        KeyCommand::Move(args) => members::move_primary(cluster, console, args).await,
         KeyCommand::EachRegion(command) => {
-            each_region::run(&cluster, console, command, resume).await
+            each_region::run(cluster, console, command, resume).await
         }
-        KeyCommand::Wait(args) => wait::run(&cluster, console, args).await,
-        KeyCommand::List => list::run(&cluster, console).await,
-        KeyCommand::Show(args) => show::run(&cluster, console, args).await,
+        KeyCommand::Wait(args) => wait::run(cluster, console, args).await,
+        KeyCommand::List => list::run(cluster, console).await,
+        KeyCommand::Show(args) => show::run(cluster, console, args).await,
     }
 }

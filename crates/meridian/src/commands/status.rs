@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use meridian_chaos::words;
+use meridian_client::waits::Wait;
 use meridian_proto::v1::fault::At;
 use meridian_proto::v1::{Fault, Health, ListFaultsRequest, NodeStatus, RegionStatus};
 use serde_json::{Value, json};
@@ -55,6 +56,15 @@ pub async fn run(args: StatusArgs) -> anyhow::Result<()> {
     }
     for fault in &injected {
         console.say(format!("fault {}: {}", fault.id, words(fault)));
+    }
+    let timed = injected
+        .iter()
+        .filter_map(|it| meridian_chaos::Fault::from_proto(it.clone(), String::new(), 0).ok());
+    if let Some(last) = timed
+        .filter_map(|it| Wait::of_fault(&it))
+        .max_by_key(|it| it.ends_in)
+    {
+        console.say(last.to_string());
     }
     if let Some(profile) = profile {
         console.say(profiles::line(profile));

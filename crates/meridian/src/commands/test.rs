@@ -17,7 +17,7 @@ use anyhow::{Context, bail, ensure};
 use clap::{Arg, ArgAction, Args};
 use meridian_chaos::Profile;
 use meridian_harness::app::Output;
-use meridian_harness::{Control, FaultStep, Interrupt, Plan};
+use meridian_harness::{Control, FaultStep, Interrupt, Plan, SkipWaits};
 use meridian_scenario::{Limit, Scenario};
 
 use crate::args::OutputFormat;
@@ -96,6 +96,13 @@ pub struct TestArgs {
     /// The flags that --write-seed-file has set, by their long names.
     #[arg(skip)]
     implied_flags: Vec<(&'static str, OsString)>,
+    /// Let time pass at once while the command only waits for KMS
+    ///
+    /// The clocks of Python and Node.js programs move with the cluster's, so their own timeouts
+    /// still fire. For other programs, time passes when they repeat a read. --time-limit counts
+    /// real time.
+    #[arg(long, conflicts_with = "failover")]
+    skip_waits: bool,
     /// Pass even if the command makes no KMS request
     #[arg(long)]
     allow_no_calls: bool,
@@ -311,6 +318,13 @@ impl TestArgs {
         scenario.profile = profile.map_or(scenario.profile, Into::into);
         scenario.seed = self.random_seed.unwrap_or(scenario.seed);
         plan.app = self.app.options(&self.cluster);
+        if self.skip_waits {
+            ensure!(
+                plan.scenario.service.is_none(),
+                "--skip-waits does not work with a service, whose probes run in real time"
+            );
+            plan.app.skip_waits = SkipWaits::All;
+        }
         plan.app.allow_no_calls = self.allow_no_calls;
         plan.app.shows_service_output = self.verbose;
         plan.app.capture_output = self.report.is_some();

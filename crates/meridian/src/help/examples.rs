@@ -171,6 +171,8 @@ Cut one direction of a link
 meridian chaos add '{\"link\": {\"from\": \"us-east-1\", \"to\": \"eu-west-1\"}, \"cut\": {}}'
 
 [meridian clock]
+Finish the rotations, replication and timed faults of the next 10 minutes
+meridian clock skip 10m
 Trigger the automatic rotations and deletions of the next 400 days
 meridian clock advance 400d
 

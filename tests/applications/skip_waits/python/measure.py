@@ -1,10 +1,11 @@
 """Shared by the suites that run only with --skip-waits."""
 
+import json
 import os
+import socket
 import threading
 import time
 from contextlib import contextmanager
-from pathlib import Path
 
 from rotation import kms
 
@@ -13,7 +14,10 @@ HOUR = 3600
 
 
 def skipped_ms():
-    return int.from_bytes(Path(os.environ["MERIDIAN_CLOCK"], "skipped").read_bytes(), "little")
+    with socket.socket(socket.AF_UNIX) as harness, harness.makefile() as responses:
+        harness.connect(os.environ["MERIDIAN_CLOCK"] + "/socket")
+        harness.sendall(b'{"state": "running", "id": 1}\n')
+        return json.loads(responses.readline())["skipped_ms"]
 
 
 def wait_for_kms(seconds=HOUR):

@@ -1,6 +1,6 @@
 //! The conditions that a command waits for between its requests.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use meridian_analysis::key::Level;
 use meridian_client::key_set::{
@@ -69,9 +69,10 @@ impl Spread<'_> {
         watch: &mut Watch,
     ) -> Result<(), CallFailed> {
         activity::set(what);
-        let started = Instant::now();
+        let clock = self.key.primary().clock();
+        let started = clock.elapsed();
         // A real network partition is not in the list of faults.
-        while started.elapsed() < self.key.primary().retry_timeout() {
+        while clock.elapsed() - started < self.key.primary().retry_timeout() {
             let done = watch.until(&is_done, |update| self.show(&update));
             if let Ok(done) = tokio::time::timeout(FAULT_CHECK_INTERVAL, done).await {
                 return done;

@@ -169,7 +169,11 @@ impl<'a> Spread<'a> {
         let primary = set.at(self.key.primary().name());
         let reasons = match primary.is_some_and(|it| it.rotation.is_some() || is_restoring(it)) {
             true => report::waits_for(self.key, set),
-            false => report::status(self.key, set).sentences,
+            false => [
+                report::status(self.key, set).sentences,
+                report::wait_sentences(self.key, set),
+            ]
+            .concat(),
         };
         for line in reasons
             .into_iter()

@@ -55,6 +55,12 @@ fn text(runs: &[Run]) -> String {
         text += &format!("| {} | {result} | {answered} of {requests} |\n", run.name);
     }
     for run in runs {
+        text.extend(
+            run.result
+                .time
+                .summary()
+                .map(|it| format!("\nUnder {}, {it}.\n", run.name)),
+        );
         text += &notes(run);
     }
     for run in runs {

@@ -103,6 +103,9 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
         let what = violated(it.promise, it.at_ms, &it.what);
         console.say(format!("{} {what}", bad("bug in Meridian:")));
     }
+    for line in result.time.summary().into_iter().chain(result.time.hint()) {
+        console.say(line);
+    }
     console.say(dim(&format!("random seed: {}", run.random_seed)));
     console.say(dim(&format!("again: {}", run.again)));
 }

@@ -4,9 +4,9 @@ import json
 import re
 
 import pytest
-from test_cli_hints import CREATE, HEAL, failure, suggested
 
 from cluster import EU, US, Cluster, started
+from test_cli_hints import CREATE, HEAL, failure, suggested
 
 MINUTE_MS = 60_000
 

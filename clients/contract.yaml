@@ -2,6 +2,7 @@
 #
 # A case gets a cluster with the options in `start`. Its `source` is a process of the fixture (the
 # default), the cluster that MERIDIAN_ENDPOINT has `named`, or one `leased` from `meridian test`.
+# A `degraded` one is a named cluster whose process of eu-west-1 was killed.
 # The user has the access key AKIAMADEUP in the environment, and a role ARN.
 #
 # A step is a `call` of the fixture with its arguments, or a `kms` request from outside. It must
@@ -82,6 +83,31 @@ the clock advances in all regions or in one:
     - {call: now, region: eu-west-1, hours_ahead: 72}
     - {call: reset}
     - {call: now, region: eu-west-1, hours_ahead: 0}
+
+skipped time ends a fault, and delivers what it held back:
+  steps:
+    - {call: create_imported_key, regions: [us-east-1], as: key}
+    - {call: fault, body: {region: eu-west-1, cut: {}, duration_ms: 3_600_000}}
+    - {kms: replicate_key, KeyId: $key, ReplicaRegion: eu-west-1}
+    - {call: skip_time, ms: 1_800_000}
+    - {kms: describe_key, region: eu-west-1, KeyId: $key, fails: NotFoundException}
+    - {call: skip_time, ms: 5_400_000}
+    - {kms: describe_key, region: eu-west-1, KeyId: $key}
+    - {call: now, region: eu-west-1, hours_ahead: 2}
+    - {call: reset}
+    - {call: now, region: eu-west-1, hours_ahead: 0}
+
+time is skipped to the millisecond, also while a region is down:
+  steps:
+    - {call: crash, region: eu-west-1}
+    - {call: skip_time, ms: 0}
+    - {call: skip_time, ms: 2007}
+    - {call: request, method: POST, path: /clock/skip, body: {milliseconds: 0}, returns: {skipped_ms: 2007}}
+
+a skip fails if a region has not caught up:
+  source: degraded
+  steps:
+    - {call: skip_time, ms: 1000, fails: has not caught up.*eu-west-1}
 
 an imported key has its alias and regions:
   steps:

@@ -175,6 +175,24 @@ func (c *Cluster) Now(t testing.TB, region string) time.Time {
 	return time.Time{}
 }
 
+// SkipTime lets time pass for keys, replication, faults and quotas, rounded up to a millisecond.
+// It returns when all that falls due has happened.
+func (c *Cluster) SkipTime(t testing.TB, duration time.Duration) {
+	t.Helper()
+	if duration < 0 {
+		check(t, fmt.Errorf("cannot skip %v: the duration must be zero or more", duration))
+	}
+	ms := duration.Milliseconds()
+	if duration%time.Millisecond != 0 {
+		ms++
+	}
+	var response struct{ Incomplete string }
+	c.Request(t, http.MethodPost, "/clock/skip", object{"milliseconds": ms}, &response)
+	if response.Incomplete != "" {
+		check(t, fmt.Errorf("the time was skipped, but a region has not caught up: %s", response.Incomplete))
+	}
+}
+
 // AdvanceClock advances the clock by whole seconds, in the given regions or else in all.
 func (c *Cluster) AdvanceClock(t testing.TB, by time.Duration, regions ...string) {
 	t.Helper()

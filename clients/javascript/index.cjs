@@ -107,6 +107,15 @@ class Cluster {
     return new Date(clock.now)
   }
 
+  /** @param {number} ms */
+  async skipTime(ms) {
+    if (!Number.isFinite(ms) || ms < 0) {
+      throw new MeridianError(`cannot skip ${ms}: the duration must be zero or more milliseconds`)
+    }
+    const { incomplete } = await this.request('POST', '/clock/skip', { milliseconds: Math.ceil(ms) })
+    if (incomplete) throw new MeridianError(`the time was skipped, but a region has not caught up: ${incomplete}`)
+  }
+
   /**
    * @param {number} ms
    * @param {string} [region]

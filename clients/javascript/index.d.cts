@@ -55,6 +55,11 @@ export class Cluster implements AsyncDisposable {
   reset(): Promise<void>
   /** The time in a region, by default the first. */
   now(region?: string): Promise<Date>
+  /**
+   * Lets time pass for keys, replication, faults and quotas, rounded up to a millisecond.
+   * Resolves when all that falls due has happened.
+   */
+  skipTime(ms: number): Promise<void>
   /** Advances the clock by whole seconds, in all regions or in one. */
   advanceClock(ms: number, region?: string): Promise<void>
   /**

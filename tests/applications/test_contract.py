@@ -16,7 +16,8 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
 from client_programs import FIXTURES, PACKAGES, send
-from cluster import US, Cluster, binary, started
+from cluster import EU, US, Cluster, binary, started
+from node_processes import NodeProcesses, create_secrets
 from toolchains import TIMEOUT_S
 
 CASES = yaml.safe_load((PACKAGES / "contract.yaml").read_text())
@@ -39,6 +40,10 @@ def sources(tmp_path_factory):
     command = [binary(), "test", "--profile=instant", "--time-limit=1h", "--", "sh", "-c", script]
     with ExitStack() as stack:
         named = stack.enter_context(started(Cluster(tmp_path_factory.mktemp("named"), (US,), 1)))
+        directory = tmp_path_factory.mktemp("degraded")
+        secrets = create_secrets(directory / "secrets", US, EU)
+        degraded = stack.enter_context(started(NodeProcesses(directory, {US: 1, EU: 1}, secrets)))
+        degraded.kill_node(EU, 1)
         run = stack.enter_context(subprocess.Popen(command, **PIPES))
         stack.callback(run.terminate)
         harness = run.stdout.readline().strip()
@@ -47,6 +52,7 @@ def sources(tmp_path_factory):
             None: {},
             # Users copy it from a browser, with the slash.
             "named": {"MERIDIAN_ENDPOINT": f"{named.endpoint}/"},
+            "degraded": {"MERIDIAN_ENDPOINT": degraded.endpoint},
             "leased": {"MERIDIAN_HARNESS": harness},
         }
 

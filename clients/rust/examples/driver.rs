@@ -93,6 +93,7 @@ fn call<'a>(
             let now = meridian.now(region)?.duration_since(UNIX_EPOCH);
             Ok(now.unwrap_or_default().as_secs().into())
         }
+        "skip_time" => meridian.skip_time(duration).map(Value::from),
         "advance_clock" => meridian
             .advance_clock(duration, step["region"].as_str())
             .map(Value::from),

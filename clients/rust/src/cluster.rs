@@ -137,6 +137,21 @@ impl Cluster {
             .map_err(|error| Error::Refused(format!("the time of {region}: {error}")))
     }
 
+    /// Lets time pass for keys, replication, faults and quotas, rounded up to a millisecond. It
+    /// returns when all that falls due has happened.
+    ///
+    /// # Errors
+    /// The duration is too long, or a region that no fault stops has not caught up.
+    pub fn skip_time(&self, duration: Duration) -> Result<(), Error> {
+        let ms = u64::try_from(duration.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
+        let response = self.request("POST", "/clock/skip", Some(&json!({"milliseconds": ms})))?;
+        if let Some(why) = response["incomplete"].as_str() {
+            let why = format!("the time was skipped, but a region has not caught up: {why}");
+            return Err(Error::Refused(why));
+        }
+        Ok(())
+    }
+
     /// Advances the clock, in one region or with `None` in all.
     ///
     /// # Errors

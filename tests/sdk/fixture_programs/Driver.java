@@ -77,6 +77,7 @@ final class Driver {
     switch (step.call) {
       case "stop" -> meridian.close();
       case "reset" -> meridian.reset();
+      case "skip_time" -> meridian.skipTime(Duration.ofMillis(step.ms));
       case "advance_clock" -> meridian.advanceClock(
           Duration.ofMillis(step.ms), ofNullable(step.region).stream().toArray(String[]::new));
       case "wait_until_regions_agree" -> meridian.waitUntilRegionsAgree(Duration.ofMillis(step.ms));

@@ -20,6 +20,7 @@ const CALLS = {
   getenv: ({ name }) => process.env[name],
   reset: () => meridian.reset(),
   now: async ({ region }) => (await meridian.now(region)) / 1000,
+  skip_time: ({ ms }) => meridian.skipTime(ms),
   advance_clock: ({ ms, region }) => meridian.advanceClock(ms, region),
   create_imported_key: ({ regions, alias, material, ms }) =>
     meridian.createImportedKey({ regions, alias, material: material && Buffer.from(material), timeoutMs: ms }),

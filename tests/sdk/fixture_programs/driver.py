@@ -40,6 +40,7 @@ def calls_of(meridian):
         "getenv": getenv,
         "reset": meridian.reset,
         "now": lambda region: meridian.now(region).timestamp(),
+        "skip_time": lambda ms: meridian.skip_time(ms / 1000),
         "advance_clock": lambda ms, region=None: meridian.advance_clock(ms / 1000, region),
         "create_imported_key": create_imported_key,
         "wait_until_regions_agree": lambda ms: meridian.wait_until_regions_agree(ms / 1000),

@@ -64,6 +64,8 @@ func (d *driver) call(s step) (value any) {
 		c.Reset(d)
 	case "now":
 		return c.Now(d, s.Region).Unix()
+	case "skip_time":
+		c.SkipTime(d, duration)
 	case "advance_clock":
 		c.AdvanceClock(d, duration, strings.Fields(s.Region)...)
 	case "create_imported_key":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import warnings
 from collections.abc import Callable, Iterator, Sequence
@@ -179,6 +180,19 @@ class Cluster:
             if clock["region"] == region:
                 return parse_timestamp(clock["now"]).astimezone(timezone.utc)
         raise MeridianError(f"the cluster has no region {region}")
+
+    def skip_time(self, duration: timedelta | float) -> None:
+        """Lets a `timedelta` or seconds pass for keys, replication, faults and quotas.
+
+        It rounds up to a millisecond, and returns when all that falls due has happened.
+        """
+        seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+        if not 0 <= seconds < math.inf:
+            raise MeridianError(f"cannot skip {seconds} s: the duration must be zero or more")
+        # A floating-point error, as in 0.1 + 0.2, must not add a millisecond.
+        ms = math.ceil(round(seconds * 1000, 3))
+        if why := self.request("POST", "/clock/skip", {"milliseconds": ms}).get("incomplete"):
+            raise MeridianError(f"the time was skipped, but a region has not caught up: {why}")
 
     def advance_clock(self, by: timedelta | float, region: str | None = None) -> None:
         """Advances the clock by a `timedelta` or by seconds, in all regions or in one."""

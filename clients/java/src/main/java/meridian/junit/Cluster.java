@@ -137,6 +137,24 @@ public final class Cluster implements AutoCloseable {
         .orElseThrow(() -> new MeridianException("the cluster has no region " + region));
   }
 
+  /**
+   * Lets time pass for keys, replication, faults and quotas, rounded up to a millisecond. Returns
+   * when all that falls due has happened.
+   */
+  public void skipTime(Duration duration) {
+    if (duration.isNegative()) {
+      throw new IllegalArgumentException(
+          "cannot skip " + duration + ": the duration must be zero or more");
+    }
+    long ms = duration.plusMillis(1).minusNanos(1).toMillis();
+    JsonObject response = send("POST", "/clock/skip", Map.of("milliseconds", ms));
+    if (response.has("incomplete")) {
+      throw new MeridianException(
+          "the time was skipped, but a region has not caught up: "
+              + response.get("incomplete").getAsString());
+    }
+  }
+
   /** Advances the clock by whole seconds, in the given regions or else in all. */
   public void advanceClock(Duration by, String... regions) {
     if (by.isNegative() || by.getNano() != 0) {

@@ -56,6 +56,11 @@ def test_the_views_of_requests_and_keys(tmp_path: Path, only: tuple[str, ...]):
         look("views", only, MERIDIAN_ENDPOINT=cluster.endpoint)
 
 
+def test_the_console_skips_time(tmp_path: Path):
+    with started(Cluster(tmp_path, (US, EU), nodes_per_region=1)) as cluster:
+        look("skip_time", MERIDIAN_ENDPOINT=cluster.endpoint)
+
+
 @pytest.mark.slow
 def test_a_page_that_stays_open_has_bounded_memory(tmp_path: Path):
     with started(Cluster(tmp_path, (US, EU, AP), nodes_per_region=1)) as cluster:

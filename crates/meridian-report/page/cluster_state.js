@@ -55,6 +55,10 @@ const LEARN = {
     Object.assign(cluster, nothing(regions), known);
   },
 
+  now(cluster, { at_ms, date_ms, skipped_ms }) {
+    cluster.now = { at_ms, date_ms, skipped_ms };
+  },
+
   saw(cluster, { at_ms, region, key, earlier, changes = [] }) {
     const life = cluster.keys.get(key.key) ?? newLife(key.key);
     cluster.keys.set(key.key, life);
@@ -209,6 +213,13 @@ function spanOf(snapshot, from_ms, isOlder) {
 function placesOf(site) {
   if (site === "everywhere") return [];
   return [Object.values(site)[0]].flat();
+}
+
+/** The date at which `at_ms` was zero. It differs from `beganMs` once a reset has undone a skip. */
+export function originMs({ beganMs, now }) {
+  const ms = now?.date_ms - now?.at_ms;
+  // Rounding alone must not give an event different times in two tabs.
+  return Math.abs(ms - beganMs) > 100 ? ms : beganMs;
 }
 
 /** What each region says of a key at a moment; nothing where it has none. */

@@ -5,6 +5,9 @@ import { mark, roundMoment } from "#page/words.js";
 const STEPS_MS = [
   1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5, 12e5, 18e5,
   36e5,
+  // Skipped time can make a history years long.
+  ...[2, 6, 12].map((hours) => hours * 36e5),
+  ...[1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000].map((days) => days * 864e5),
 ];
 const TICKS_MAX = 9;
 

@@ -18,7 +18,7 @@ const CALLS_LEGEND = { answered: "succeeded", refused: "failed", unknown: "no re
  * A timeline. `drawing(cluster, life)` is a generator that shows it part by part. `withoutCalls`
  * stands below it as long as the cluster has had none.
  */
-export function timeline(look, { isLive, title, withoutCalls }) {
+export function timeline(look, { isLive, title, withoutCalls, controls }) {
   let cluster;
   let key;
   /** What the rows show: they stay while only the moment moves. */
@@ -80,7 +80,7 @@ export function timeline(look, { isLive, title, withoutCalls }) {
   return {
     element: card(
       "timeline",
-      heading(title, length, buttons),
+      heading(title, length, buttons, controls),
       drawn.element,
       empty,
       element("div", { class: "below" }, legend, drawn.asTable),

@@ -25,7 +25,11 @@ export function moment(ms) {
 
 /** A time on an axis whose marks are so far apart. */
 export function mark(ms, stepMs) {
+  if (stepMs >= 86_400_000) {
+    return began === undefined ? `${ms / 86_400_000} d` : new Date(began + ms).toISOString().slice(0, 10);
+  }
   if (began !== undefined) return timeOfDay(ms, stepMs < 1000 ? 12 : stepMs < 60_000 ? 8 : 5);
+  if (stepMs > 3_600_000) return `${ms / 3_600_000} h`;
   if (stepMs >= 60_000) return `${ms / 60_000} min`;
   return `${(ms / 1000).toFixed(Math.max(0, 3 - Math.floor(Math.log10(stepMs))))} s`;
 }
@@ -40,8 +44,23 @@ export function roundMoment(ms, stepMs) {
 export function duration(ms) {
   if (ms < 1000) return `${ms} ms`;
   if (ms < 120_000) return `${(ms / 1000).toFixed(1)} s`;
+  if (ms >= 7_200_000) return countdown(ms);
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
+}
+
+const UNITS_S = { d: 86_400, h: 3600, min: 60, s: 1 };
+
+/** A length of time in its two largest units, from whole seconds: `9 min 50 s`, `400 d`. */
+export function countdown(ms) {
+  let rest = Math.max(1, Math.ceil(ms / 1000));
+  const units = Object.entries(UNITS_S).filter(([, seconds]) => seconds <= rest);
+  const parts = units.slice(0, 2).map(([unit, seconds]) => {
+    const number = Math.floor(rest / seconds);
+    rest %= seconds;
+    return number && `${grouped(number)} ${unit}`;
+  });
+  return parts.filter(Boolean).join(" ");
 }
 
 /** A share. It is 100 % only if nothing is missing, and 0 % only if nothing is there. */

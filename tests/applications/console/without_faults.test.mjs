@@ -28,6 +28,7 @@ test("one sees everything and can break nothing", async () => {
   await page.mouse.up();
   for (const role of ["menuitem", "combobox"]) assert.equal(await page.getByRole(role).count(), 0);
   assert.equal(await page.getByRole("button", { name: "End all" }).count(), 0);
+  assert.equal(await page.getByRole("button", { name: "Skip time" }).count(), 0);
   await tab(page, "Replays").click();
   await page.getByText("Replays are available only on a cluster started with").waitFor();
   assert.deepEqual(orders, []);

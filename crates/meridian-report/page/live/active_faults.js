@@ -4,7 +4,7 @@ import { faultsAt } from "#page/cluster_state.js";
 import { button, element, folded, show, update } from "#page/dom.js";
 import { url } from "#page/escape.js";
 import { profile, PROFILES } from "#page/profiles.js";
-import { count } from "#page/words.js";
+import { count, countdown } from "#page/words.js";
 
 /** More faults than this are folded. */
 const LINES_MAX = 8;
@@ -21,10 +21,14 @@ const FORBIDDEN = "set allow_chaos = true in the node configuration.";
 export const ended = (api, id) =>
   api.administer("DELETE", `/chaos/faults/${url(id)}`);
 
-export function activeFaults({ api, change, changed, refuse }) {
+export function activeFaults({ api, change, changed, clock, refuse }) {
   let faults = [];
   /** When faults end that end by themselves, by the clock of the page. */
   let ends = new Map();
+  /** The skipped time when they were requested. */
+  let skippedMs = 0;
+  let requests = 0;
+  let isAllowed = true;
   let shown;
 
   const lines = element("ul");
@@ -45,22 +49,33 @@ export function activeFaults({ api, change, changed, refuse }) {
   );
 
   async function ask() {
-    const now = performance.now();
+    const request = ++requests;
+    if (skippedMs !== clock.skippedMs()) ends = new Map();
+    skippedMs = clock.skippedMs();
     const told = await api.administer("GET", "/chaos/faults").catch(() => ({ faults: [] }));
-    if (told.allowed === false) refuse(FORBIDDEN);
+    if (request !== requests) return;
+    // Taken after the response, so that a skip to the end of a fault never stops short of it.
+    const now = performance.now();
+    isAllowed = told.allowed !== false;
+    if (!isAllowed) refuse(FORBIDDEN);
     const timed = told.faults.filter((it) => it.duration_ms !== undefined);
     ends = new Map(timed.map((it) => [it.id, now + Number(it.duration_ms)]));
     changed();
   }
 
+  const leftMs = (id) => ends.get(id) - performance.now();
+
   function line({ id, words: { place, effect } }, canEnd) {
     const words = `${place}: ${effect}`;
     const end = () => change(`End the fault on ${place}`, () => ended(api, id));
+    const label = `Skip the wait: ${words}`;
+    const skip = { "id": `skip ${id}`, "class": "quiet skip", "aria-label": label, "hidden": true };
     return element(
       "li",
       {},
       element("span", {}, place, " ", element("b", {}, effect)),
       element("span", { "class": "soft left", "data-id": id }),
+      button("Skip", () => clock.skip(leftMs(id)), skip),
       canEnd &&
         button("End", end, { "id": `end ${id}`, "class": "quiet", "aria-label": `End ${words}` }),
     );
@@ -70,6 +85,7 @@ export function activeFaults({ api, change, changed, refuse }) {
     element: element("div", { class: "active" }, element("div", {}, lines, hint, why), choices),
     profile: profiles,
     faults: () => faults,
+    isAllowed: () => isAllowed,
     /** How long a new fault lasts, and that in words if it ends by itself. */
     lasting() {
       const ms = LENGTHS[length.value];
@@ -93,10 +109,12 @@ export function activeFaults({ api, change, changed, refuse }) {
         all.disabled = !faults.length;
         choices.inert = profiles.inert = !canChange;
       }
+      if (isNow && skippedMs !== clock.skippedMs()) ask();
       hint.hidden = !canChange || faults.length > 0;
       update(why, reason({ isNow, refusal }));
       for (const it of lines.querySelectorAll(".left")) {
-        it.textContent = isNow ? timeLeft(ends.get(it.dataset.id) - performance.now()) : "";
+        it.textContent = isNow ? timeLeft(leftMs(it.dataset.id)) : "";
+        it.parentNode.querySelector(".skip").hidden = !it.textContent;
       }
     },
   };
@@ -118,6 +136,7 @@ function choice(id, names, choose) {
 /** Nothing if there is no end. */
 function timeLeft(ms) {
   if (!(ms > 0)) return "";
+  if (ms >= 7_200_000) return `${countdown(ms)} left`;
   const s = Math.ceil(ms / 1000);
   return s < 120 ? `${s} s left` : `${Math.floor(s / 60)} min left`;
 }

@@ -2,7 +2,7 @@
 // somebody looks at.
 
 import { beside, board, card } from "#page/board.js";
-import { learn, nothing, shownKey } from "#page/cluster_state.js";
+import { learn, nothing, originMs, shownKey } from "#page/cluster_state.js";
 import { element, styled, update } from "#page/dom.js";
 import { eventList } from "#page/event_list.js";
 import { finder } from "#page/find.js";
@@ -12,12 +12,15 @@ import { shortcuts } from "#page/shortcuts.js";
 import { timeline } from "#page/timeline.js";
 import { tellTimeOfDay } from "#page/words.js";
 import { acting } from "#page/live/acting.js";
+import { clockControls, furthestAhead } from "#page/live/clock_controls.js";
+import { emulatedClock } from "#page/live/emulated_clock.js";
 import { inFrames } from "#page/live/frames.js";
 import { gallery } from "#page/live/gallery.js";
 import { headline, verdict } from "#page/live/headline.js";
 import { keyActions } from "#page/live/key_actions.js";
 import { keyDetails } from "#page/live/key_details.js";
 import { keyIndex } from "#page/live/key_index.js";
+import { keyWaits } from "#page/live/key_waits.js";
 import { keysView } from "#page/live/keys_view.js";
 import { liveMap } from "#page/live/map.js";
 import { link, navigation, switcher, viewOf } from "#page/live/navigation.js";
@@ -47,12 +50,24 @@ export function consolePage(api, present) {
   const { status, tell, act } = acting();
   const replays = gallery(api, act, (key) => look.set({ ...NOW, key, view: undefined }));
   const top = element("header", { class: "bar" });
-  const map = liveMap({ api, act, changed: () => drawSoon() });
+  const onTime = (ms) => {
+    hearTime(ms);
+    drawSoon();
+  };
+  const clock = emulatedClock({ api, act, onTime });
+  const controls = clockControls(clock);
+  const waits = keyWaits(clock);
+  const map = liveMap({ api, act, clock, changed: () => drawSoon() });
   const key = element("div", { class: "key" });
   const actions = keyActions({ api, look, act, tell });
-  const moment = beside(map.element, card("", key, actions.element));
+  const moment = beside(map.element, card("", key, waits.element, actions.element));
   const record = recording();
-  const time = timeline(look, { isLive: true, title: "Timeline", withoutCalls: invitation() });
+  const time = timeline(look, {
+    isLive: true,
+    title: "Timeline",
+    withoutCalls: invitation(),
+    controls: controls.element,
+  });
   const events = eventList(look, { endpoint: location.origin, recording: record, requestsLink });
   const finding = finder(look);
   const find = () => known && finding.open(known, look.at ?? known.toMs);
@@ -91,7 +106,7 @@ export function consolePage(api, present) {
     const chosen = shownKey(cluster, look);
     const unhealthy = look.at === undefined ? map.unhealthy() : [];
     const state = { look, shown: chosen, unhealthy, isConnected, nav: navigation(look) };
-    update(top, headline(cluster, ms, state, presses));
+    update(top, headline(cluster, ms, { ...state, clockAhead: furthestAhead(clock) }, presses));
     yield "map";
     // The headline needs the leaders that the map asks for, in every view.
     map.draw(cluster, ms, { key: chosen, now: look.at === undefined });
@@ -117,6 +132,10 @@ export function consolePage(api, present) {
       isUnknown && element("p", { class: "soft" }, "The key in the URL is not in the history."),
     );
     actions.draw(cluster, chosen);
+    const isNow = look.at === undefined;
+    const state = { isNow, canSkip: isNow && map.isChaosAllowed() };
+    waits.draw(cluster, chosen, state);
+    controls.draw(state);
   }
 
   /** An earlier moment has no buttons, and the timeline below them must stay under the hand. */
@@ -153,7 +172,8 @@ export function consolePage(api, present) {
     known = cluster;
     known.checksSignatures = api.isSignedIn;
     hearTime(known.toMs);
-    tellTimeOfDay(known.beganMs);
+    if (known.now) clock.setNow(known.now);
+    tellTimeOfDay(originMs(known));
     drawSoon();
   }
 

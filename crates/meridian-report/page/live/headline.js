@@ -10,7 +10,7 @@ import { count, list, moment } from "#page/words.js";
 export function headline(
   known,
   ms,
-  { look, shown, unhealthy, isConnected, nav },
+  { look, shown, unhealthy, isConnected, nav, clockAhead },
   { now, help, show },
 ) {
   const { good, words, about } = verdict(known, ms, isConnected, unhealthy, shown);
@@ -24,6 +24,7 @@ export function headline(
     said: [element("h1", {}, mark(good), element("span", {}, unbroken(words))), isElsewhere && showButton(about, show)],
     state: [
       faults > 0 && tag("bad", count(faults, "fault")),
+      clockAhead && look.at === undefined && tag("soft ahead", clockAhead.words),
       element("span", clock, look.at === undefined ? time.slice(0, 8) : time),
     ],
     back: isPast && backToNow("Back to now", now),

@@ -10,8 +10,8 @@ import { pulling } from "#page/live/pulling.js";
 import { steps } from "#page/live/steps.js";
 
 /** `act` carries out what somebody does, and `changed` asks for the next picture. */
-export function liveMap({ api, act, changed }) {
-  const watch = nodeWatch(api, changed);
+export function liveMap({ api, act, changed, clock }) {
+  const watch = nodeWatch(api, changed, clock.setRegions);
   /** Why nobody can change anything here, once that is known. */
   let refusal;
   let isNow = true;
@@ -22,7 +22,7 @@ export function liveMap({ api, act, changed }) {
         throw error;
       }),
     ).finally(watch.ask);
-  const active = activeFaults({ api, change, changed, refuse: (why) => (refusal = why) });
+  const active = activeFaults({ api, change, changed, clock, refuse: (why) => (refusal = why) });
   const make = faultMaker({ api, change, active });
   const isPossible = () => isNow && !refusal;
   const choices = menu();
@@ -45,6 +45,7 @@ export function liveMap({ api, act, changed }) {
       choices.element,
     ),
     unhealthy: watch.unhealthy,
+    isChaosAllowed: active.isAllowed,
     draw(known, ms, { key, now }) {
       isNow = now;
       active.draw(known, ms, { isNow, refusal });

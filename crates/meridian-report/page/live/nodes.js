@@ -2,7 +2,7 @@
 
 const PAUSE_MS = 1000;
 
-export function nodeWatch(api, changed) {
+export function nodeWatch(api, changed, onRegions) {
   /** Nothing until somebody has asked. */
   let regions;
   let newest = new Map();
@@ -24,6 +24,7 @@ export function nodeWatch(api, changed) {
     isWanted = false;
     checkHealth();
     const told = await api.administer("GET", "/regions").catch(() => []);
+    onRegions(told);
     regions = new Map(told.map((it) => [it.region, nodesOf(it, newest.get(it.region))]));
     newest = new Map(told.map((it) => [it.region, Math.max(...it.nodes.map(applied))]));
     changed();

@@ -5,8 +5,8 @@
  * @typedef {object} Api
  * @property {boolean} isSignedIn
  * @property {(region: string, operation: string, input?: object, account?: string) => Promise<any>} kms
- * @property {(method: string, path: string) => Promise<any>} administer
- * @property {(path: string, signal: AbortSignal) => Promise<Response>} open
+ * @property {(method: string, path: string, body?: object) => Promise<any>} administer
+ * @property {(path: string, signal?: AbortSignal) => Promise<Response>} open
  *
  * @typedef {Error & { status?: number, code?: string, requestId?: string, isDefinite?: boolean }} CallError
  */

@@ -170,6 +170,15 @@ class Cluster:
         """Moves the time of all regions forward, for example by "400d"."""
         self.command("clock", "advance", duration)
 
+    def skip_time(self, seconds: float) -> dict:
+        """Lets time pass for keys, links and faults. All that falls due has then happened."""
+        status, body = self.http("POST", "/clock/skip", {"milliseconds": round(seconds * 1000)})
+        assert status == 200, body
+        response = json.loads(body)
+        assert "incomplete" not in response, response
+        # Protobuf's JSON leaves out default values.
+        return {"skipped_ms": 0, "stopped_regions": []} | response
+
     def get(self, path: str) -> tuple[int, bytes]:
         return self.http("GET", path)
 

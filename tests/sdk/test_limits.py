@@ -188,7 +188,13 @@ def test_a_cluster_with_the_most_regions_starts(tmp_path):
 
 @pytest.mark.parametrize(
     "route",
-    ["/chaos/faults", "/clock/advance", "/_localstack/chaos/faults", "/_localstack/chaos/effects"],
+    [
+        "/chaos/faults",
+        "/clock/advance",
+        "/clock/skip",
+        "/_localstack/chaos/faults",
+        "/_localstack/chaos/effects",
+    ],
 )
 @pytest.mark.parametrize("factor", [1, 8])
 def test_the_body_of_a_route_is_limited(capped, route, factor):
@@ -198,7 +204,7 @@ def test_the_body_of_a_route_is_limited(capped, route, factor):
 
 
 def test_a_body_at_the_limit_is_read_and_its_error_is_short(capped):
-    for route in ["/chaos/faults", "/clock/advance"]:
+    for route in ["/chaos/faults", "/clock/advance", "/clock/skip"]:
         status, body = capped.http("POST", route, {"a" * (LIMITS["request body"] - 7): 1})
         assert status == 400
         assert len(json.loads(body)["error"]) <= LIMITS["error message over HTTP"]

@@ -94,6 +94,7 @@ def test_a_request_for_another_service_is_passed_on(front, other, method, path, 
         ("GET", "/", {"Accept": "text/html"}, "", b"<html"),
         ("POST", "/", FORM, "Action=GetCallerIdentity&Version=2011-06-15", b"MissingAuth"),
         ("POST", "/clock/advance", {}, "{}", b'"error"'),
+        ("POST", "/clock/skip", {}, "{}", b'"error"'),
         ("POST", "/reset", {"Origin": "https://shop.example.com"}, "", b"Cross-origin"),
         (
             "POST",

@@ -7,18 +7,19 @@ import urllib.request
 from cluster import CALL_S
 
 POLL_S = 0.05
-# The link delays of aws-worst have a long tail, and advancing the clock does not shorten them.
 TIMEOUT_S = 150
 # How long a client faces an outage, a Creating replica or a running rotation before the test ends
 # it. A client that does not wait fails in this time.
 EXPOSURE_S = 0.5
-ADVANCE_S = 900
+# No client waits for a later event, and skipping that far could expire its import token.
+SKIP_MAX_S = 3600
 
 
 class Observer:
     def __init__(self, cluster):
         self.cluster = cluster
-        self.timer_seen_at = None
+        self.last_keys = None
+        self.changed_at = 0.0
 
     def http(self, method, path, document=None):
         status, body = self.cluster.http(method, path, document)
@@ -46,14 +47,14 @@ class Observer:
         return total
 
     def skip_timers(self):
-        """Advances the clock if a replica is Creating or a rotation is running."""
-        if not any(it["state"] == "Creating" or it["rotation"] for it in self.keys().values()):
-            self.timer_seen_at = None
-        elif self.timer_seen_at is None:
-            self.timer_seen_at = time.monotonic()
-        elif time.monotonic() - self.timer_seen_at > EXPOSURE_S:
-            self.http("POST", "/clock/advance", {"seconds": ADVANCE_S})
-            self.timer_seen_at = None
+        """Skips to the next event and no further, so that the client still meets stale reads."""
+        keys = self.keys()
+        if keys != self.last_keys:
+            self.last_keys, self.changed_at = keys, time.monotonic()
+        elif time.monotonic() - self.changed_at > EXPOSURE_S:
+            next_s = self.cluster.skip_time(0).get("next_event_ms", 0) / 1000
+            if 0 < next_s < SKIP_MAX_S:
+                self.cluster.skip_time(next_s)
 
     def wait(self, awaited: str, condition, client=None, skips_timers=False):
         """Waits for a condition. Fails at once if the `client`, a future, does."""

@@ -49,7 +49,9 @@ class Story:
         hold = {"keys": {"region": AP, "key_id": key}, "hold_material": {}}
         hold_id = self.observer.http("POST", "/chaos/faults", hold)["id"]
         with self.running(["import_new"], self.driver.import_new, key) as client:
-            primary = self.observer.wait("the imports", self.primary_after_imports, client)
+            primary = self.observer.wait(
+                "the imports", self.primary_after_imports, client, skips_timers=True
+            )
             old, new = (it["id"] for it in primary["materials"])
             assert new not in primary["reported"].get(AP, [])
             assert [it["state"] for it in primary["materials"]] == [CURRENT, PENDING_MULTI_REGION]

@@ -21,6 +21,8 @@ T = TypeVar("T")
 WAIT_S = 30.0
 POLL_S = 0.02
 DAY_S = 24 * 60 * 60
+# How long an on-demand rotation takes without faults.
+ROTATION_S = 2
 
 PENDING_ROTATION = "PENDING_ROTATION"
 PENDING_MULTI_REGION = "PENDING_MULTI_REGION_IMPORT_AND_ROTATION"

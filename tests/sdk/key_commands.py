@@ -15,6 +15,7 @@ from cluster import EU, US, Cluster, binary
 CREATE = f"create --region {US} --replicate-to {EU} --alias pay"
 CREATE_IMPORTED = f"{CREATE} --origin external --material random"
 TIMEOUT_S = 120
+SKIP_S = 60
 
 
 class KeyCommands:
@@ -24,6 +25,8 @@ class KeyCommands:
         self.cluster = cluster
         self.directory = directory
         self.account = f"{uuid.uuid4().int % 10**12:012}"
+        # Whether link delays and stale reads pass too, and not only the deadlines of keys.
+        self.skips_time = False
 
     def kms(self, region: str) -> Any:
         return self.cluster.kms(region, self.account)
@@ -58,6 +61,8 @@ class KeyCommands:
                         process.kill()
                     elif interrupt_when and interrupt_when():
                         process.send_signal(signal.SIGINT)
+                    elif self.skips_time:
+                        self.cluster.skip_time(SKIP_S)
                     else:
                         # This fails while a region is down.
                         advance = f"meridian clock advance 2m --endpoint {self.cluster.endpoint}"

@@ -10,6 +10,7 @@ from calls import (
     NEW,
     PENDING_MULTI_REGION,
     PENDING_ROTATION,
+    ROTATION_S,
     create_key,
     current_material,
     encrypt,
@@ -74,6 +75,7 @@ def test_every_region_encrypts_with_the_old_material_while_one_does_not_prepare(
         keys.rotate()
         assert rotation_runs(keys.at(US), keys.key_id)
         assert keys.encrypting_materials() == keys.everywhere(keys.first_id)
+    chaos.skip_time(ROTATION_S)
     keys.wait_for_current(material_id)
 
 

@@ -70,6 +70,7 @@ def run_every_command(keys):
 @pytest.mark.parametrize("profile", ["aws-typical", "aws-worst"])
 def test_every_command_works_under_a_profile(keys, profile):
     keys.cluster.command("chaos", "profile", profile)
+    keys.skips_time = True
     run_every_command(keys)
 
 

@@ -8,6 +8,7 @@ from calls import (
     IMPORTED,
     NEW,
     PENDING_ROTATION,
+    ROTATION_S,
     create_key,
     current_material,
     describe,
@@ -68,7 +69,7 @@ def test_material_of_a_disabled_key_expires_too(own_cluster, kms):
     assert key_state(kms, key_id) == "PendingImport"
 
 
-def test_the_earliest_of_several_expiries_is_shown(kms):
+def test_the_earliest_of_several_expiries_is_shown(own_cluster, kms):
     first, second = new_material(), new_material()
     key_id = create_key(kms, Origin="EXTERNAL")["KeyId"]
     early, late = in_days(kms, key_id, 30), in_days(kms, key_id, 60)
@@ -76,6 +77,7 @@ def test_the_earliest_of_several_expiries_is_shown(kms):
     imported = import_material(kms, key_id, second, **NEW, ValidTo=early)
     assert describe(kms, key_id)["ValidTo"].timestamp() == int(late)
     kms.rotate_key_on_demand(KeyId=key_id)
+    own_cluster.skip_time(ROTATION_S)
     eventually(lambda: current_material(kms, key_id), imported["KeyMaterialId"])
     assert describe(kms, key_id)["ValidTo"].timestamp() == int(early)
 
@@ -90,6 +92,7 @@ def test_expired_pending_material_leaves_the_key_enabled_and_can_be_rotated_to(o
     encrypt(kms, key_id)
 
     kms.rotate_key_on_demand(KeyId=key_id)
+    own_cluster.skip_time(ROTATION_S)
     eventually(lambda: current_material(kms, key_id), pending)
     assert key_state(kms, key_id) == "PendingImport"
     import_material(kms, key_id, material)

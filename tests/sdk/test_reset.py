@@ -178,7 +178,8 @@ def test_a_delayed_message_does_not_bring_a_key_back(seeded):
     new = create_key(us, MultiRegion=True)["KeyId"]
     add_fault(seeded, **delay)
     us.replicate_key(KeyId=new, ReplicaRegion=EU)
-    eventually(lambda: key_state(seeded.kms(EU), new), "Enabled")
+    seeded.skip_time(10)
+    assert key_state(seeded.kms(EU), new) == "Enabled"
     assert key_ids(seeded, EU) == {IMPORTED, new}
 
 

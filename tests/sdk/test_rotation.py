@@ -8,6 +8,7 @@ from calls import (
     DAY_S,
     NEW,
     NON_CURRENT,
+    ROTATION_S,
     create_key,
     current_material,
     describe,
@@ -22,15 +23,19 @@ from calls import (
     replicate,
     rotation_runs,
 )
-from cluster import AP, EU
+from cluster import AP, EU, US, Cluster
 
 
-def rotate(kms, key_id: str) -> str:
-    """Rotates on demand and waits for it; the new material's ID."""
+def rotate(cluster: Cluster, key_id: str) -> str:
+    """Rotates on demand and skips the wait; the new material's ID."""
+    kms = cluster.kms(US)
     old = current_material(kms, key_id)
     kms.rotate_key_on_demand(KeyId=key_id)
-    eventually(lambda: rotation_runs(kms, key_id), False)
-    return eventually(lambda: current_material(kms, key_id), lambda material: material != old)
+    cluster.skip_time(ROTATION_S)
+    assert not rotation_runs(kms, key_id)
+    new = current_material(kms, key_id)
+    assert new != old
+    return new
 
 
 def test_a_generated_key_rotates_and_keeps_its_old_material(kms):
@@ -47,11 +52,12 @@ def test_a_generated_key_rotates_and_keeps_its_old_material(kms):
     assert (moved["SourceKeyMaterialId"], moved["DestinationKeyMaterialId"]) == (first, second)
 
 
-def test_rotations_are_listed_from_the_oldest(kms):
+def test_rotations_are_listed_from_the_oldest(own_cluster):
+    kms = own_cluster.kms(US)
     key = create_key(kms)
     key_id, first = key["KeyId"], key["CurrentKeyMaterialId"]
     assert kms.list_key_rotations(KeyId=key_id)["Rotations"] == []
-    second, third = rotate(kms, key_id), rotate(kms, key_id)
+    second, third = rotate(own_cluster, key_id), rotate(own_cluster, key_id)
     answer = kms.list_key_rotations(KeyId=key_id)
     assert members(answer) == {"Rotations", "Truncated"}
     assert answer["Truncated"] is False
@@ -81,9 +87,10 @@ def test_rotations_are_listed_from_the_oldest(kms):
     ]
 
 
-def test_rotations_are_listed_page_by_page(kms):
+def test_rotations_are_listed_page_by_page(own_cluster):
+    kms = own_cluster.kms(US)
     key_id = create_key(kms)["KeyId"]
-    rotated = [rotate(kms, key_id) for _ in range(3)]
+    rotated = [rotate(own_cluster, key_id) for _ in range(3)]
     first = kms.list_key_rotations(KeyId=key_id, Limit=2)
     assert members(first) == {"NextMarker", "Rotations", "Truncated"}
     assert first["Truncated"] is True
@@ -95,11 +102,12 @@ def test_rotations_are_listed_page_by_page(kms):
         kms.list_key_rotations(KeyId=key_id, Marker="never given out")
 
 
-def test_an_imported_material_is_rotated_in(kms):
+def test_an_imported_material_is_rotated_in(own_cluster):
+    kms = own_cluster.kms(US)
     key_id, first = imported_key(kms)
     old = encrypt(kms, key_id)
     second = import_material(kms, key_id, new_material(), **NEW)["KeyMaterialId"]
-    assert rotate(kms, key_id) == second
+    assert rotate(own_cluster, key_id) == second
     [entry] = kms.list_key_rotations(KeyId=key_id)["Rotations"]
     assert set(entry) == {
         "ExpirationModel",
@@ -114,14 +122,15 @@ def test_an_imported_material_is_rotated_in(kms):
     assert kms.decrypt(CiphertextBlob=encrypt(kms, key_id))["KeyMaterialId"] == second
 
 
-def test_imported_material_needs_a_next_one_to_rotate_to(kms):
+def test_imported_material_needs_a_next_one_to_rotate_to(own_cluster):
+    kms = own_cluster.kms(US)
     key_id, _ = imported_key(kms)
     arn = describe(kms, key_id)["Arn"]
     nothing_pending = f"No available key material pending rotation for the key: {arn}."
     with refused("KMSInvalidStateException", nothing_pending):
         kms.rotate_key_on_demand(KeyId=key_id)
     import_material(kms, key_id, new_material(), **NEW)
-    rotate(kms, key_id)
+    rotate(own_cluster, key_id)
     with refused("KMSInvalidStateException", nothing_pending):
         kms.rotate_key_on_demand(KeyId=key_id)
 
@@ -195,11 +204,12 @@ def test_the_period_is_kept_until_rotation_is_turned_off(kms):
     assert period() == 365
 
 
-def test_rotation_on_demand_leaves_the_schedule_alone(kms):
+def test_rotation_on_demand_leaves_the_schedule_alone(own_cluster):
+    kms = own_cluster.kms(US)
     key_id = create_key(kms)["KeyId"]
     kms.enable_key_rotation(KeyId=key_id, RotationPeriodInDays=100)
     due = kms.get_key_rotation_status(KeyId=key_id)["NextRotationDate"]
-    rotate(kms, key_id)
+    rotate(own_cluster, key_id)
     assert kms.get_key_rotation_status(KeyId=key_id)["NextRotationDate"] == due
 
 
@@ -210,14 +220,15 @@ def test_turning_rotation_off_twice_changes_nothing(kms):
     assert kms.get_key_rotation_status(KeyId=key_id)["KeyRotationEnabled"] is False
 
 
-def test_a_generated_multi_region_key_rotates_in_all_regions(cluster, kms):
+def test_a_generated_multi_region_key_rotates_in_all_regions(own_cluster):
+    kms = own_cluster.kms(US)
     key = create_key(kms, MultiRegion=True)
     key_id = key["KeyId"]
-    clients = [kms, cluster.kms(EU), cluster.kms(AP)]
+    clients = [kms, own_cluster.kms(EU), own_cluster.kms(AP)]
     for replica in clients[1:]:
         replicate(kms, key_id, replica)
     old = [encrypt(client, key_id) for client in clients]
-    new = rotate(kms, key_id)
+    new = rotate(own_cluster, key_id)
     eventually(lambda: {current_material(client, key_id) for client in clients}, {new})
     for receiver in clients:
         for ciphertext in old:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from calls import (
+    ROTATION_S,
     create_key,
     eventually,
     new_material,
@@ -113,6 +114,7 @@ def test_import_again_unblocks_a_rotation_before_it_fills_a_new_replica(cluster,
         (tmp_path / name).write_bytes(content)
     files = [f"--material={it}" for it in tmp_path.iterdir()]
     cluster.command("key", "import", key.key_id, "--again", *files)
+    cluster.skip_time(ROTATION_S)
     key.wait_for_current(material_id)
     assert key.key_states() == key.everywhere("Enabled")
 

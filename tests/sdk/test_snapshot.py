@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from calls import create_key, encrypt, eventually, key_state, new_material
+from calls import ROTATION_S, create_key, encrypt, eventually, key_state, new_material
 from cluster import ACCOUNT, CALL_S, EU, US, Cluster, binary, started
 from key_set import KeySet
 from test_reset import ask, assert_no_violation, key_ids, reset, write_seed
@@ -69,6 +69,7 @@ def test_a_cluster_goes_on_from_a_snapshot_and_is_reset_to_it(tmp_path):
                 keys.import_existing(EU, material)
                 keys.wait_for_state(pending, "PENDING_ROTATION")
                 keys.rotate()
+                keys.cluster.skip_time(ROTATION_S)
                 keys.wait_for_current(pending)
             assert_no_violation(cluster)
             reset(cluster)

@@ -14,6 +14,7 @@ from calls import (
     PENDING_MULTI_REGION,
     PENDING_ROTATION,
     REPLICAS_LACK_MATERIAL,
+    ROTATION_S,
     current_material,
     describe,
     encrypt,
@@ -157,6 +158,7 @@ def test_a_rotation_waits_for_a_cut_off_region_while_all_encrypt_under_the_old_m
     assert keys.check_all_open_everywhere(ciphertexts) == {m1}
 
     links.heal()
+    links.skip_time(ROTATION_S)
     keys.wait_for_state(m2, CURRENT)
     assert keys.material_states(m1) == keys.everywhere(NON_CURRENT)
     assert keys.each(lambda kms: rotation_runs(kms, keys.key_id)) == keys.everywhere(False)

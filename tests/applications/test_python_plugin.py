@@ -158,19 +158,12 @@ def test_values_are_classified_without_running_their_code():
 
     cycle = []
     cycle += [cycle] * 100
+    # value_cases.py has the values that JavaScript has too.
     expected = {
-        "nothing": [None],
-        "false": [False],
-        "plain": [True, 0, 200, b"x", {}, (), ["a"], {503}, cycle],
-        "other": ["", {"errors": []}, {"size": 500}, {"max_errors": 3}, (1, 2), Report([]), Lazy()],
+        "plain": [cycle, [None, "a"]],
+        "other": [(1, 2), Report([]), Lazy()],
         "failure": [
-            503,
-            "failed: Throttled",
-            [{"a": [OSError()]}],
-            {"statusCode": 429},
-            {"status": "FAILED"},
             ("busy", HTTPStatus.SERVICE_UNAVAILABLE),
-            (None, "no"),
             Report(["a"]),
             SimpleNamespace(ok=False),
             namedtuple("Counts", "done skipped")(1, 1),

@@ -1,4 +1,5 @@
 // Classifies a value that the application returned, without running any of the user's code.
+// ../python/meridian_values.py has the same rules. tests/applications/value_cases.py tests both.
 "use strict";
 
 const { types } = require("node:util");
@@ -6,10 +7,14 @@ const { types } = require("node:util");
 const MAX_DEPTH = 4;
 const MAX_VALUES = 2000;
 const MAX_TEXT = 10_000;
-const FAILURE_NAME = /(^|_)(err|errors?|failed|failures?|skipped|exceptions?)(_|$)/;
+const WORD_BOUNDARY = /(?<=[a-z])(?=[A-Z])|\W/g;
+const FAILURE_WORD = /^(err|errors?|failed|failures?|skipped|exceptions?)$/i;
 const SETTING_NAME = /(^|_)(max|on|ignore|handlers?)(_|$)/;
 const SUCCESS_NAME = /^(is_)?(ok|success|successful|succeeded)$/;
-const STATUS_NAME = /(status|code)$/;
+// Most codes, such as a postal code, say nothing about the outcome of a call.
+const STATUS_NAME = /(status|(^|status|(^|_)(http|response|result|return))_?code)$/;
+// What a response keeps of its origin has members with names such as `errors`.
+const ORIGIN_NAME = /^_*(request|client)_*$/;
 
 /** @typedef {[name: unknown, value: unknown]} Member */
 
@@ -22,6 +27,7 @@ function classify(value, errorTexts) {
   if (value === null || value === undefined) return "nothing";
   if (value === false) return "false";
   if (types.isProxy(value)) return "other";
+  // A function may return its status by itself.
   /** @type {Member[]} */
   let level = [["status", value]];
   for (let depth = 0; depth <= MAX_DEPTH; depth += 1) {
@@ -46,20 +52,62 @@ function classify(value, errorTexts) {
 function isFailure([key, value], errorTexts) {
   if (types.isProxy(value)) return false;
   if (types.isNativeError(value)) return true;
-  const words = typeof key === "string" ? key.replace(/(?<=[a-z])(?=[A-Z])|\W/g, "_") : "";
-  const name = words.toLowerCase();
-  if (FAILURE_NAME.test(name) && !SETTING_NAME.test(name) && !isEmpty(value)) return true;
+  const separated = typeof key === "string" ? key.replace(WORD_BOUNDARY, "_") : "";
+  const words = separated.toLowerCase().split("_").filter(Boolean);
+  const name = words.join("_");
+  const namesFailure = words.some((it) => FAILURE_WORD.test(it)) && !SETTING_NAME.test(name);
+  if (namesFailure && !isEmpty(value)) return true;
   if (value === false) return SUCCESS_NAME.test(name);
-  if (typeof value === "number") {
-    return STATUS_NAME.test(name) && (value === 429 || (value >= 500 && value < 512));
+  if (Array.isArray(value)) return isFailureTuple(value);
+  const text = textOf(value);
+  if (STATUS_NAME.test(name) && (isErrorStatus(value) || FAILURE_WORD.test(text))) return true;
+  return errorTexts.some((it) => text !== "" && text.includes(it));
+}
+
+/**
+ * No result with a message, or a body with an error status and perhaps headers.
+ * @param {unknown[]} array
+ * @returns {boolean}
+ */
+function isFailureTuple(array) {
+  if (array.length !== 2 && array.length !== 3) return false;
+  const pair = [0, 1].map((it) => Object.getOwnPropertyDescriptor(array, it)?.value);
+  const hasMessage = array.length === 2 && typeof pair[1] === "string" && pair[1] !== "";
+  if ((pair[0] ?? false) === false && hasMessage) return true;
+  // Two numbers are counts or sizes.
+  return pair.some(isErrorStatus) && !pair.every((it) => typeof it === "number");
+}
+
+/**
+ * @param {unknown} value
+ * @returns {boolean}
+ */
+function isErrorStatus(value) {
+  if (typeof value !== "number" || !Number.isInteger(value)) return false;
+  return value === 429 || (value >= 500 && value < 512);
+}
+
+/**
+ * @param {unknown} value
+ * @returns {string} The beginning of a string or of bytes. Empty for other values.
+ */
+function textOf(value) {
+  if (typeof value === "string") return value.slice(0, MAX_TEXT);
+  if (!types.isUint8Array(value)) return "";
+  let text = "";
+  // A subclass can override every method and `length`, but not an index.
+  while (text.length < MAX_TEXT && text.length in value) {
+    text += String.fromCharCode(value[text.length]);
   }
-  if (typeof value === "string") {
-    if (STATUS_NAME.test(name) && /^(error|failed|failure|skipped)$/i.test(value)) return true;
-    return errorTexts.some((it) => value.slice(0, MAX_TEXT).includes(it));
-  }
-  if (!Array.isArray(value) || value.length !== 2) return false;
-  const [first, second] = members(value).map(([, it]) => it);
-  return (first ?? false) === false && typeof second === "string" && second !== "";
+  return text;
+}
+
+/**
+ * @param {object} value
+ * @returns {boolean} False for an instance of a class.
+ */
+function isLiteral(value) {
+  return !Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value);
 }
 
 /**
@@ -68,10 +116,10 @@ function isFailure([key, value], errorTexts) {
  */
 function isEmpty(value) {
   if (!value || typeof value !== "object") return !value || typeof value === "function";
-  // An instance of a class may have private members.
-  const isLiteral = !Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value);
+  if (types.isUint8Array(value)) return !(0 in value);
   const isCollection = Array.isArray(value) || types.isSet(value) || types.isMap(value);
-  return (isLiteral || isCollection) && members(value).length === 0;
+  // An instance of a class may have private members.
+  return (isLiteral(value) || isCollection) && members(value).length === 0;
 }
 
 /**
@@ -84,7 +132,8 @@ function members(value) {
   if (types.isMap(value)) return [...Map.prototype.entries.call(value)].slice(0, MAX_VALUES);
   if (types.isSet(value)) return members([...Set.prototype.values.call(value)]);
   const names = Object.keys(value).slice(0, MAX_VALUES);
-  return names.map((it) => [it, Object.getOwnPropertyDescriptor(value, it)?.value]);
+  const kept = isLiteral(value) ? names : names.filter((it) => !ORIGIN_NAME.test(it));
+  return kept.map((it) => [it, Object.getOwnPropertyDescriptor(value, it)?.value]);
 }
 
 module.exports = { classify };

@@ -1,4 +1,7 @@
-"""Classifies a value that the application returned, without running any of the user's code."""
+"""Classifies a value that the application returned, without running any of the user's code.
+
+../node/values.cjs has the same rules. tests/applications/value_cases.py tests both.
+"""
 
 from __future__ import annotations
 
@@ -13,10 +16,12 @@ DEPTH_MAX = 4
 VALUES_MAX = 2000
 TEXT_MAX = 10_000
 COLLECTIONS = (list, tuple, set, frozenset, deque)
-FAILURE_NAME = re.compile(r"(^|_)(err|errors?|failed|failures?|skipped|exceptions?)(_|$)")
+WORD_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])|\W")
+FAILURE_WORD = re.compile(r"err|errors?|failed|failures?|skipped|exceptions?", re.IGNORECASE)
 SETTING_NAME = re.compile(r"(^|_)(max|on|ignore|handlers?)(_|$)")
 SUCCESS_NAME = re.compile(r"(is_)?(ok|success|successful|succeeded)")
-STATUS_NAME = re.compile(r"(status|code)$")
+# Most codes, such as a postal code, say nothing about the outcome of a call.
+STATUS_NAME = re.compile(r"(status|(^|status|(^|_)(http|response|result|return))_?code)$")
 
 
 def is_a(value: object, *types: type) -> bool:
@@ -30,7 +35,7 @@ def classify(value: Any, error_texts: set[str]) -> str | None:
     if value is False:
         return "false"
     try:
-        if is_error_status(value) or contains_failure(value, error_texts):
+        if contains_failure(value, error_texts):
             return "failure"
     except RuntimeError:
         # Another thread has changed a collection.
@@ -41,7 +46,8 @@ def classify(value: Any, error_texts: set[str]) -> str | None:
 
 
 def contains_failure(outermost: object, error_texts: set[str]) -> bool:
-    level = [("", outermost)]
+    # A function may return its status by itself.
+    level = [("status", outermost)]
     for _ in range(DEPTH_MAX + 1):
         if any(is_failure(name, value, error_texts) for name, value in level):
             return True
@@ -50,36 +56,51 @@ def contains_failure(outermost: object, error_texts: set[str]) -> bool:
 
 
 def is_failure(name: str, value: Any, error_texts: set[str]) -> bool:
-    name = re.sub(r"(?<=[a-z])(?=[A-Z])|\W", "_", name).lower().strip("_")
     if is_a(value, BaseException):
         return True
-    if FAILURE_NAME.search(name) and not SETTING_NAME.search(name) and not is_empty(value):
+    words = WORD_BOUNDARY.sub("_", name).lower().split("_")
+    name = "_".join(filter(None, words))
+    names_failure = any(map(FAILURE_WORD.fullmatch, words)) and not SETTING_NAME.search(name)
+    if names_failure and not is_empty(value):
         return True
-    if SUCCESS_NAME.fullmatch(name) and value is False:
+    if value is False:
+        return bool(SUCCESS_NAME.fullmatch(name))
+    if is_a(value, tuple):
+        return is_failure_tuple(value)
+    text = text_of(value)
+    if STATUS_NAME.search(name) and (is_error_status(value) or FAILURE_WORD.fullmatch(text)):
         return True
-    if STATUS_NAME.search(name) and is_error_status(value):
+    return any(it in text for it in error_texts)
+
+
+def is_failure_tuple(value: tuple[object, ...]) -> bool:
+    """No result with a message, or a body with an error status and perhaps headers."""
+    if tuple.__len__(value) not in (2, 3):
+        return False
+    first, second, *rest = tuple.__iter__(value)
+    has_message = not rest and is_a(second, str) and not is_empty(second)
+    if (first is None or first is False) and has_message:
         return True
-    if type(value) is bytes:
-        value = value[:TEXT_MAX].decode("latin-1")
-    if type(value) is str:
-        if STATUS_NAME.search(name) and FAILURE_NAME.fullmatch(value.lower()):
-            return True
-        return any(it in value[:TEXT_MAX] for it in error_texts)
-    if is_a(value, tuple) and tuple.__len__(value) in (2, 3):
-        first, second, *rest = tuple.__iter__(value)
-        has_message = not rest and is_a(second, str) and not is_empty(second)
-        is_pair = (first is None or first is False) and has_message
-        return is_pair or is_error_status(first) or is_error_status(second)
-    return False
+    # Two numbers are counts or sizes.
+    are_numbers = all(type(it) in (int, float) for it in (first, second))
+    return (is_error_status(first) or is_error_status(second)) and not are_numbers
 
 
 def is_error_status(value: Any) -> bool:
-    return is_a(value, int) and int.__int__(value) in (429, *range(500, 512))
+    number = int.__int__(value) if is_a(value, int) else value
+    return type(number) in (int, float) and number in (429, *range(500, 512))
+
+
+def text_of(value: Any) -> str:
+    """The beginning of a string or of bytes. Empty for other values."""
+    if type(value) in (bytes, bytearray):
+        return str(value[:TEXT_MAX], "latin-1")
+    return str.__getitem__(value, slice(TEXT_MAX)) if is_a(value, str) else ""
 
 
 def is_empty(value: Any) -> bool:
     base: Any
-    for base in (str, bytes, dict, *COLLECTIONS):
+    for base in (str, bytes, bytearray, dict, *COLLECTIONS):
         if is_a(value, base):
             return not base.__len__(value)
     return value is None or callable(value) or (type(value) in (bool, int, float) and not value)

@@ -7,7 +7,7 @@ from test_node_plugin import COMMANDS, Project, cluster, modules_for  # noqa: F4
 
 APP = "plugin-cases/failing.cjs"
 NAMES = "{ connect, crash, nested, read, translate }"
-SLOW_RUNNERS = ["jest-in-band", "mocha-serial", "vitest-forks"]
+SLOW_RUNNERS = ["jest-in-band", "mocha-serial", "mocha-12-serial", "vitest-forks"]
 RUNNERS = ["node-cjs", *(pytest.param(it, marks=pytest.mark.slow) for it in SLOW_RUNNERS)]
 # For each runner: its assertion, and how a test turns on fake timers and off again.
 TOOLS = {
@@ -127,7 +127,7 @@ def test_a_retried_test_keeps_its_first_failure(run_tests, runner):
         const attempts = [() => read("refused"), () => same(1, 2), () => {}];
         test("retried", () => attempts.shift()());
     """
-    options = {"mocha-serial": ["--retries=2"], "vitest-forks": ["--retry=2"]}
-    run, ends = run_tests(body, *options.get(runner, []))
+    options = {"mocha": ["--retries=2"], "vitest": ["--retry=2"]}
+    run, ends = run_tests(body, *options.get(runner.split("-")[0], []))
     assert run.code == 0, run.output
     assert ends["retried"]["message"].startswith("KMSInternalException")

@@ -36,6 +36,8 @@ COMMANDS = {
     "jest-in-band": (*JEST, "--runInBand"),
     "mocha-serial": MOCHA,
     "mocha-parallel": (*MOCHA, "--parallel", "--jobs=2"),
+    "mocha-12-serial": MOCHA,
+    "mocha-12-parallel": (*MOCHA, "--parallel", "--jobs=2"),
     "vitest-forks": (*VITEST, "--pool=forks"),
     "vitest-threads": (*VITEST, "--pool=threads"),
 }
@@ -156,6 +158,8 @@ def modules_for(runner):
     # Several pytest workers may get here at once.
     with (install.TARGET / "node-suites.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        if runner.startswith("mocha-12"):
+            return install.node_packages(SUITE.with_name("mocha-12"), "mocha-12")
         return install.node_packages(SUITE, "node-suites")
 
 
@@ -331,6 +335,14 @@ def test_a_runner_inside_a_test_reports_only_calls(tmp_path, cluster, runner):
 
 
 @pytest.mark.slow
+def test_a_vm_pool_of_vitest_is_unsupported(tmp_path, cluster):
+    project = Project(tmp_path, cluster, modules_for("vitest"))
+    (project.root / "a.test.mjs").write_text(f'{FROM_VITEST} test("a", () => {{}});')
+    run = project.run(*VITEST, "--pool=vmThreads")
+    assert run.events == [{"event": "unsupported", "runner": "vitest --pool=vmThreads"}], run.output
+
+
+@pytest.mark.slow
 def test_subtests_belong_to_their_top_level_test(tmp_path, cluster):
     project = Project(tmp_path, cluster, node_modules())
     body = """
@@ -397,14 +409,15 @@ def test_a_script_skips_its_backoff_after_a_test_fault(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("runner", ["node-test", "jest", "mocha", "vitest"])
+@pytest.mark.parametrize("runner", ["node-test", "jest", "mocha", "mocha-12", "vitest"])
 def test_a_hunt_names_the_test_and_the_line(tmp_path, runner):
     project = hunting.Project.copy("node", tmp_path)
     (project.directory / "node_modules").symlink_to(modules_for(runner))
-    command = (program("npm"), "run", runner, "--", *LONG_TIMEOUTS.get(runner, ()))
+    script = runner.removesuffix("-12")
+    command = (program("npm"), "run", script, "--", *LONG_TIMEOUTS.get(script, ()))
     hunt = project.hunt("--only", "late-reads", "--", *command, code=1)
     [finding] = hunt["findings"]
-    assert finding["test"].startswith(f"{runner}/app.test.")
+    assert finding["test"].startswith(f"{script}/app.test.")
     assert (finding["location"]["file"], finding["location"]["line"]) == ("app.cjs", 21)
     project.repeat(finding)
 
@@ -424,13 +437,20 @@ def test_a_script_that_replaces_node_options_keeps_the_plugin(tmp_path, launcher
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("script", ["npm run mocha", "NODE_OPTIONS= npm run node-test"])
-def test_a_finding_from_before_the_runner_had_a_plugin_repeats(tmp_path, script):
+@pytest.mark.parametrize(
+    ("version", "runner", "script"),
+    [
+        (3, "mocha", "npm run mocha"),
+        (3, "node", "NODE_OPTIONS= npm run node-test"),
+        (4, "mocha-12", "npm run mocha"),
+    ],
+)
+def test_a_finding_from_before_the_runner_had_a_plugin_repeats(tmp_path, version, runner, script):
     project = hunting.Project.copy("node", tmp_path)
-    (project.directory / "node_modules").symlink_to(modules_for("mocha"))
+    (project.directory / "node_modules").symlink_to(modules_for(runner))
     refuse = {"refuse": {"code": "ThrottlingException", "attempts": 5}}
     fault = {"region": US, "operation": "Decrypt", "effect": refuse}
-    scenario = {"version": 3, "name": "throttled", "test_faults": [fault]}
+    scenario = {"version": version, "name": "throttled", "test_faults": [fault]}
     (project.directory / "throttled.json").write_text(json.dumps(scenario))
     (project.directory / ".mocharc.json").write_text('{"timeout": 120000}')
     line = f"meridian test --scenario throttled.json -- sh -c '{script}'"

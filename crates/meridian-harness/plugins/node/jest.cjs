@@ -1,13 +1,13 @@
 // Reports and selects the tests of jest, through the events of jest-circus.
 "use strict";
 
-const { intercepted, majorVersion, wrap } = require("./patch.cjs");
+const { intercepted, wrap } = require("./patch.cjs");
+const { checkVersion, hasPlugin } = require("./runners.cjs");
 const { patchClient } = require("./sdk.cjs");
 const { TestNode, hasSelection } = require("./selection.cjs");
 const { parentTest } = require("./settings.cjs");
 const { TestRun, phaseOfHook, processes } = require("./test-run.cjs");
 
-const VERSIONS = [29, 30];
 const SDK_CLIENT = /^@(smithy|aws-sdk)\/(smithy-client|core\/client)$/;
 
 /** @typedef {InstanceType<typeof TestNode>} TestNode */
@@ -19,7 +19,9 @@ const SDK_CLIENT = /^@(smithy|aws-sdk)\/(smithy-client|core\/client)$/;
  * @param {{exports: any}} entry Its entry point, which has just been loaded.
  */
 function patchPackage(name, directory, entry) {
-  if (!VERSIONS.includes(majorVersion(() => require(`${directory}/package.json`)))) return;
+  // A custom reporter may depend on packages of another jest than the one that runs the tests.
+  const check = name === "jest-runtime" ? checkVersion : hasPlugin;
+  if (!check("jest", () => require(`${directory}/package.json`))) return;
   const api = entry.exports;
   if (name === "jest-runtime" && api.default?.prototype?.requireModule) {
     // Tests load the SDK through jest's own module system.

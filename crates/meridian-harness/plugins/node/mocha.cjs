@@ -1,12 +1,13 @@
 // Reports and selects the tests of mocha, through the events of its Runner.
 "use strict";
 
-const { majorVersion, wrap } = require("./patch.cjs");
+const { wrap } = require("./patch.cjs");
+const { checkVersion } = require("./runners.cjs");
 const { TestNode, hasSelection } = require("./selection.cjs");
+const { isVersion4 } = require("./settings.cjs");
 const { projectFrames } = require("./stack.cjs");
 const { TestRun, phaseOfHook } = require("./test-run.cjs");
 
-const VERSIONS = [9, 10, 11];
 // A suite's lists of hooks, and the names under which users know them.
 const HOOKS = {
   _beforeAll: "before",
@@ -23,7 +24,9 @@ const hookFiles = new WeakMap();
 
 /** @param {any} Mocha */
 function patchMocha(Mocha) {
-  if (!VERSIONS.includes(majorVersion(() => Mocha.prototype))) return;
+  if (!checkVersion("mocha", () => Mocha.prototype)) return;
+  // Such a scenario was saved when these versions counted as one test.
+  if (isVersion4 && Number.parseInt(Mocha.prototype.version, 10) >= 12) return;
   wrap(Mocha.Suite.prototype, "_createHook", (create, suite) => {
     const hook = create();
     if (suite.root) hookFiles.set(hook, projectFrames(undefined, undefined)[0]?.file);

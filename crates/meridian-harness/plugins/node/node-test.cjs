@@ -3,6 +3,7 @@
 "use strict";
 
 const { wrap } = require("./patch.cjs");
+const { checkNodeVersion } = require("./runners.cjs");
 const { TestNode, hasSelection } = require("./selection.cjs");
 const { TestRun, currentContext, phaseOfHook } = require("./test-run.cjs");
 
@@ -23,9 +24,7 @@ const blocked = new WeakSet();
 
 /** @param {any} testClass */
 function patchTestClass({ prototype }) {
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  const isKnown = (major === 20 && minor >= 13) || (major >= 22 && major <= 26);
-  if (!isKnown || METHODS.some((name) => typeof prototype[name] !== "function")) return;
+  if (!checkNodeVersion(METHODS.every((name) => typeof prototype[name] === "function"))) return;
 
   wrap(prototype, "createSubtest", (create) => {
     const test = create();

@@ -46,17 +46,4 @@ function onAssignment(prototype, name, listener) {
   return () => void Reflect.deleteProperty(prototype, name);
 }
 
-/**
- * The major version of a package, or NaN if it cannot be read.
- * @param {() => {version: string}} readManifest
- * @returns {number}
- */
-function majorVersion(readManifest) {
-  try {
-    return Number.parseInt(readManifest().version, 10);
-  } catch {
-    return Number.NaN;
-  }
-}
-
-module.exports = { intercepted, majorVersion, onAssignment, wrap };
+module.exports = { intercepted, onAssignment, wrap };

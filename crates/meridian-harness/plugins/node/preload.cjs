@@ -11,12 +11,15 @@ const { isMainThread } = require("node:worker_threads");
 const { onAssignment, wrap } = require("./patch.cjs");
 const settings = require("./settings.cjs");
 
-const { clockDirectory, eventsFile, isVersion3, parentTest, selectionFile } = settings;
+const { clockDirectory, eventsFile, isVersion3, parentTest } = settings;
 
 const SDK_CLIENT =
   /\/@(smithy|aws-sdk)\/(smithy-client\/dist-cjs|core\/dist-cjs\/submodules\/client)\/index\.js$/;
 const JEST_PACKAGE =
   /^(.*\/(jest-circus|jest-runner|jest-runtime|@jest\/reporters))\/(build\/)?(index|runner)\.js$/;
+const MOCHA = /\/mocha\/lib\/mocha\.c?js$/;
+// These run tests without a command of their own.
+const UNSUPPORTED_LIBRARY = /\/node_modules\/(jest-jasmine2|tap|tape)\/(?!node_modules\/|package)/;
 const LAUNCHER = /\/(npm|npx|pnpm|yarn|corepack|jest|vitest)(-cli)?(\.[cm]?js)?$/;
 
 function followClock() {
@@ -38,8 +41,10 @@ function watchModules() {
     if (SDK_CLIENT.test(path)) require("./sdk.cjs").patchClient(module.exports);
     const jest = JEST_PACKAGE.exec(path);
     if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
-    const isMocha = parentTest === undefined && path.endsWith("/mocha/lib/mocha.js");
+    const isMocha = parentTest === undefined && MOCHA.test(path);
     if (isMocha && !isVersion3) require("./mocha.cjs").patchMocha(module.exports);
+    const unsupported = UNSUPPORTED_LIBRARY.exec(path);
+    if (unsupported) require("./runners.cjs").reportUnsupported(unsupported[1]);
     return result;
   });
 }
@@ -59,7 +64,7 @@ function watchVitest() {
   // properties that it adds to them.
   if (process.env.VITEST) {
     onAssignment(Object.prototype, "onCollected", require("./vitest.cjs").patchRunner);
-  } else if (selectionFile && /\bvitest(\.mjs)?$/.test(process.argv[1] ?? "")) {
+  } else if (eventsFile && /\bvitest(\.mjs)?$/.test(process.argv[1] ?? "")) {
     const stop = onAssignment(Object.prototype, "vitest", (owner) => {
       if (!owner.getRelevantTestSpecifications) return;
       stop();
@@ -81,6 +86,7 @@ if (eventsFile || clockDirectory) {
   if (!isVersion3) wrapNodeCommand();
   watchModules();
   if (parentTest === undefined) {
+    if (eventsFile && isMainThread) require("./runners.cjs").checkCommand();
     watchNodeTest();
     watchVitest();
   }

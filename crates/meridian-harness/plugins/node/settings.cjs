@@ -9,5 +9,6 @@ module.exports = {
   /** The test that started this process. It is empty if that is one of several. */
   parentTest: process.env.MERIDIAN_TEST_ID,
   isVersion3: Boolean(process.env.MERIDIAN_TEST_VERSION_3),
+  isVersion4: Boolean(process.env.MERIDIAN_TEST_VERSION_4),
   realSetTimeout: setTimeout,
 };

@@ -3,12 +3,11 @@
 
 const { createRequire } = require("node:module");
 const { pathToFileURL } = require("node:url");
-const { intercepted, majorVersion, wrap } = require("./patch.cjs");
-const { TestNode } = require("./selection.cjs");
+const { intercepted, wrap } = require("./patch.cjs");
+const { checkVersion, hasPlugin, reportUnsupported } = require("./runners.cjs");
+const { TestNode, hasSelection } = require("./selection.cjs");
 const { callSites } = require("./stack.cjs");
 const { TestRun, phaseOfHook } = require("./test-run.cjs");
-
-const VERSIONS = [3, 4, 5];
 
 /** @typedef {InstanceType<typeof TestNode>} TestNode */
 /** @typedef {InstanceType<typeof TestRun>} TestRun */
@@ -30,15 +29,20 @@ function mayBeImporting() {
 }
 
 /**
- * Keeps vitest from starting a worker for a file without a selected test.
+ * Keeps vitest from starting a worker for a file without a selected test. Reports the VM pools, in
+ * whose workers the plugin does not find the runner.
  * @param {any} specifications The object that finds the test files, in the main process.
  */
 function patchFileSearch(specifications) {
   const { vitest } = specifications;
-  if (!VERSIONS.includes(majorVersion(() => vitest))) return;
+  if (!hasPlugin("vitest", () => vitest)) return;
   wrap(specifications, "getRelevantTestSpecifications", async (find) => {
-    /** @type {{moduleId: string}[]} */
+    /** @type {{moduleId: string, pool?: string}[]} */
     const files = await find();
+    for (const { pool } of files) {
+      if (pool === "vmThreads" || pool === "vmForks") reportUnsupported(`vitest --pool=${pool}`);
+    }
+    if (!hasSelection) return files;
     // A few tests cannot reach the coverage that is demanded of all.
     const coverage = vitest.coverageProvider?.options;
     if (coverage) coverage.thresholds = undefined;
@@ -57,7 +61,7 @@ function patchRunner(runner) {
     .find((file) => /[\\/]vitest[\\/]dist[\\/]/.test(file));
   if (!caller) return;
   const requireInVitest = createRequire(caller);
-  if (!VERSIONS.includes(majorVersion(() => requireInVitest("vitest/package.json")))) return;
+  if (!checkVersion("vitest", () => requireInVitest("vitest/package.json"))) return;
 
   workerState = runner.workerState;
   wrap(runner, "importFile", (load, _, [path, source]) => {

@@ -21,12 +21,16 @@ PATCHES = {
     "aiobotocore.endpoint": ("meridian_botocore", "patch_async_endpoint"),
     "aiobotocore.retries.adaptive": ("meridian_botocore", "patch_rate_limiter"),
     "asyncio.base_events": ("meridian_concurrency", "patch_event_loop"),
+    "behave.runner": ("meridian_unsupported", "patch_runner"),
     "botocore.client": ("meridian_botocore", "patch_client"),
     "botocore.endpoint": ("meridian_botocore", "patch_endpoint"),
     "botocore.retries.adaptive": ("meridian_botocore", "patch_rate_limiter"),
     "concurrent.futures.thread": ("meridian_concurrency", "patch_thread_pool"),
     "grpc._channel": ("meridian_grpc", "announce_requests"),
     "grpc.aio._channel": ("meridian_grpc", "announce_requests"),
+    "nose2.result": ("meridian_unsupported", "patch_runner"),
+    "robot.running.suiterunner": ("meridian_unsupported", "patch_runner"),
+    "unittest.result": ("meridian_unsupported", "patch_runner"),
 }
 TRACED_MODULES = ("_pytest.config", *PATCHES) if IS_TRACED else ()
 CLOCK_MODULES: set[str] = set()

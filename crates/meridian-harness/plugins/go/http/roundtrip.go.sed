@@ -1,0 +1,1 @@
+s/return t\.roundTrip(req)/return meridianRoundTrip(t, req)/

@@ -1,0 +1,1 @@
+s/return b\.client\.Do(req)/return b.client.Do(meridianWithReadTimeout(req, b))/

@@ -24,6 +24,12 @@ CASES = [
     ("session", "deadlines", [("expiry", "GetSessionToken")]),
     ("quota", "quotas", [("throttling", "request quota")]),
     ("new_key", "rare-staleness", [("stale-read", "not find"), ("stale-read", "after another")]),
+    ("fallback", "regions-down", [("error-handling", "goes down")]),
+    ("patient_fallback", "regions-down", [("error-handling", "goes down")]),
+    ("older_material", "refused-calls", [("expiry", "no fault at all")]),
+    ("old_ciphertext", "slow-regions", [("lasting-damage", "eu-west-1")]),
+    ("mac", "operator-changes", [("operator-change", "the alias moves")]),
+    ("own_primary", "operator-changes", [("operator-change", "the primary region moves")]),
 ]
 # On a busy machine, the application stays below the quota.
 MARKS = {"quota": pytest.mark.serial}
@@ -36,7 +42,8 @@ def hunt(directory, test, kind, **variables):
     result = project.hunt("--only", kind, "--seed-file=seed.yaml", *command, code=None)
     assert result.get("complete"), result["printed"]
     found = result["findings"] + result["warnings"]
-    return project, [it for it in found if not it["id"].startswith("gives-up")]
+    # The terminal only counts the paths that fail cleanly.
+    return project, [it for it in found if it["id"] in result["printed"]]
 
 
 @pytest.mark.slow
@@ -50,7 +57,9 @@ def test_a_mistake_is_found_and_repeats(tmp_path, test, kind, expected):
     for rule, words in expected:
         [finding] = [it for it in found if it["id"].startswith(rule) and words in it["name"]]
         assert finding["path"][0]["function"] == f"test_{test}"
-        project.repeat(finding, code=4 if rule == "lasting-damage" else 1)
+        breaks_limit = rule == "lasting-damage" or test in ("older_material", "patient_fallback")
+        project.repeat(finding, code=4 if breaks_limit else 1)
+    assert test != "grant" or "set Name in CreateGrant" in found[0]["advice"]
     assert found[0]["severity"] == ("warning" if kind == "rare-staleness" else "error")
 
 
@@ -58,6 +67,21 @@ def test_a_mistake_is_found_and_repeats(tmp_path, test, kind, expected):
 @pytest.mark.parametrize(("test", "kind"), [it[:2] for it in CASES])
 def test_the_repaired_twin_has_no_finding(tmp_path, test, kind):
     assert hunt(tmp_path, test, kind, REPAIRED="1")[1] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("test", "advice"),
+    [
+        # On a busy machine, the scheduler makes the pauses.
+        pytest.param("pause", "wait longer before each one", marks=pytest.mark.serial),
+        ("cause", "wrap the error of KMS"),
+    ],
+)
+def test_a_bad_reaction_to_an_error_is_a_warning(tmp_path, test, advice):
+    [found] = hunt(tmp_path / "broken", test, "persistent-errors")[1]
+    assert found["severity"] == "warning" and advice in found["advice"]
+    assert hunt(tmp_path / "repaired", test, "persistent-errors", REPAIRED="1")[1] == []
 
 
 WITHOUT_OWN_RULE = {

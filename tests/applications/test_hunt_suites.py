@@ -2,6 +2,7 @@
 
 import json
 import re
+import sys
 import xml.etree.ElementTree as ElementTree
 
 import pytest
@@ -89,9 +90,27 @@ def test_an_unfinished_hunt_says_so(vault):
     hunt = vault.hunt("--budget", "1ms", "--", *PYTEST, code=0)
     assert (hunt["survives"], hunt["status"]) == (False, "incomplete")
     assert "survives" not in hunt["printed"]
-    last_line = hunt["printed"].splitlines()[-1]
-    assert re.search(r"0 of \d+ faults .* regions-down, .*\(the budget ran out\)", last_line)
+    assert re.search(r"0 of \d+ faults .* regions-down, .*\(the budget ran out\)", hunt["summary"])
     vault.hunt("--budget", "1ms", "--require-complete", "--", *PYTEST, code=5)
+
+
+def test_an_unfinished_hunt_prints_the_command_that_completes_it(tmp_path):
+    project = Project.of_files(tmp_path, {"app.py": PRELUDE + "kms.list_keys()"})
+    command = ("--only", "refused-calls", "--", sys.executable, "app.py")
+    printed = project.hunt("--budget", "1ms", *command, code=0)["printed"]
+    assert "plan: 1 fault in about" in printed
+    summary, line = printed[printed.index("FAULTS") :].split("to complete it: ")
+    assert "the hunt is incomplete: 0 of 1 fault" in summary
+    assert max(map(len, summary.splitlines())) <= 100
+    assert "survives" in project.run(line, 0, shell=True).stderr
+
+
+def test_a_runner_without_a_plugin_is_named_and_does_not_survive(tmp_path):
+    tests = "import unittest\nclass A(unittest.TestCase):\n    def test_a(self): kms.list_keys()"
+    project = Project.of_files(tmp_path, {"test_app.py": PRELUDE + tests})
+    hunt = project.hunt("--only", "refused-calls", "--", sys.executable, "-m", "unittest", code=0)
+    assert hunt["status"] == "incomplete"
+    assert "unittest has no plugin" in hunt["notes"][0]
 
 
 PRELUDE = """

@@ -7,7 +7,8 @@ use meridian_node::CallInterceptor;
 
 use crate::trace::KeyFacts;
 
-const DAY_MS: i64 = 86_400_000;
+/// Expiration dates that differ by less than this count as the same.
+const EXPIRY_TOLERANCE_MS: i64 = 2 * 86_400_000;
 
 /// The key in each region that has it, the primary first.
 pub(crate) fn copies(cluster: &CallInterceptor, key: &Key) -> Vec<(RegionName, Arc<Key>)> {
@@ -28,6 +29,36 @@ pub(crate) fn first_expiry_ms(key: &Key) -> i64 {
         .map_or(i64::MAX, |it| it.0)
 }
 
+/// The older materials of a primary key that will disable it while its newest is still valid.
+pub(crate) fn materials_that_expire_early(key: &Key) -> Vec<String> {
+    let shared = &key.shared;
+    let expiry_ms = |id| {
+        let held = key.held.get(id).filter(|it| it.sealed.is_some())?;
+        Some(held.expires.map_or(i64::MAX, |it| it.0))
+    };
+    let newest = shared
+        .rotation
+        .as_ref()
+        .and(shared.pending())
+        .or(shared.current());
+    let newest_ms = newest
+        .filter(|_| key.is_primary())
+        .and_then(|it| expiry_ms(&it.id));
+    let older = shared.materials.iter().filter(|it| is_settled(it.state));
+    older
+        .filter(|it| {
+            expiry_ms(&it.id)
+                .zip(newest_ms)
+                .is_some_and(|(own, newest)| newest - own > EXPIRY_TOLERANCE_MS)
+        })
+        .map(|it| it.id.to_string())
+        .collect()
+}
+
+fn is_settled(state: MaterialState) -> bool {
+    matches!(state, MaterialState::Current | MaterialState::NonCurrent)
+}
+
 pub(crate) fn key_facts(
     cluster: &CallInterceptor,
     region: &RegionName,
@@ -42,9 +73,9 @@ pub(crate) fn key_facts(
             .filter(|(name, it)| it.state(name) == KeyState::Enabled)
     };
     let expiries = || enabled().map(|it| first_expiry_ms(&it.1));
+    let current = |key: &Key| key.shared.current().map(|it| it.id);
     let is_customers_symmetric =
         shared.spec.name() == SYMMETRIC_DEFAULT && found.managed_for.is_none();
-    let is_settled = |it| matches!(it, MaterialState::Current | MaterialState::NonCurrent);
     Some(KeyFacts {
         primary: shared.primary.clone(),
         others: regions_of(found)
@@ -64,10 +95,16 @@ pub(crate) fn key_facts(
             && enabled().count() == regions_of(found).count()
             && shared.rotation.is_none()
             && shared.materials.iter().all(|it| is_settled(it.state)),
+        rotates_by_alias: shared.spec.name() != SYMMETRIC_DEFAULT
+            && found.managed_for.is_none()
+            && enabled().count() == regions_of(found).count(),
+        awaits_rotation: copies.first().is_some_and(|(_, primary)| {
+            primary.shared.rotation.is_some() || current(primary) != current(found)
+        }),
         has_aliases: !found.aliases.is_empty(),
         expires_unevenly: expiries()
             .min()
             .zip(expiries().max())
-            .is_some_and(|(first, last)| last - first > 2 * DAY_MS),
+            .is_some_and(|(first, last)| last - first > EXPIRY_TOLERANCE_MS),
     })
 }

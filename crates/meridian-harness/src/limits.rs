@@ -4,16 +4,23 @@ use meridian_analysis::service::ServiceResult;
 use meridian_analysis::{Application, AtRisk, Case, OperationSummary};
 use meridian_scenario::{Limit, LimitKind, Span};
 
+use crate::trace::Trace;
+use crate::trace::audit::{EARLY_EXPIRY, early_expiries};
+
 /// A case for each limit. Unless one allows probes to fail, all must succeed.
 pub fn cases(
     limits: &[Limit],
     application: &Application,
     service: Option<&ServiceResult>,
+    trace: &Trace,
 ) -> Vec<Case> {
     let case = |limit: &Limit| Case {
         name: limit.to_string(),
         failure: match service.filter(|_| limit.what.needs_service()) {
             Some(service) => service_failure(&limit.what, service),
+            None if limit.what == LimitKind::NoEarlyExpiry => early_expiries(trace)
+                .first()
+                .map(|it| format!("after {} in {}, {EARLY_EXPIRY}", it.operation, it.region)),
             None => failure(limit, application),
         },
     };
@@ -159,9 +166,14 @@ mod tests {
             ..Application::default()
         };
         let failures = |limit: &str| {
-            cases(&[limit.parse().unwrap()], &application, None)[0]
-                .failure
-                .clone()
+            cases(
+                &[limit.parse().unwrap()],
+                &application,
+                None,
+                &Trace::default(),
+            )[0]
+            .failure
+            .clone()
         };
         assert_eq!(failures("Decrypt answered 90%"), None);
         assert!(

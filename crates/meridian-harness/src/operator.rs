@@ -121,6 +121,8 @@ impl Operator<'_> {
         let (primary, old) = &copies[0];
         let mut body = attributes(old);
         body["MultiRegion"] = json!(old.shared.multi_region);
+        body["KeySpec"] = json!(old.shared.spec.name());
+        body["KeyUsage"] = json!(old.shared.usage.name());
         let Response::CreateKey(created) = self
             .call(primary, request(Operation::CreateKey, &body)?)
             .await?

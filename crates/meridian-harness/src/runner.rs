@@ -125,6 +125,10 @@ impl Runner<'_> {
             !self.plan.scenario.names_tests(),
             "`tests` and `test_faults` need a cluster that the run starts itself"
         );
+        anyhow::ensure!(
+            !self.plan.scenario.audits_expiry(),
+            "`no early expiry` needs a cluster that the run starts itself"
+        );
         if let Some(limit) = self
             .plan
             .scenario
@@ -294,7 +298,7 @@ impl Runner<'_> {
         let scenario = &self.plan.scenario;
         let plugins = match &self.plan.app.plugins {
             Some(given) => given.clone(),
-            None if scenario.names_tests() => {
+            None if scenario.names_tests() || scenario.audits_expiry() => {
                 let plugins = Plugins::install(&self.plan.command).await?;
                 Arc::new(plugins.for_scenario(scenario))
             }
@@ -337,6 +341,14 @@ impl Runner<'_> {
             env.set_default_region_among(asked_for);
         } else {
             env.set_default_region(&shared.regions);
+        }
+        if self.plan.app.plugins.is_some() {
+            // Test runners would publish each injected failure in GitHub's job summary and as an
+            // annotation. The summary stays writable, for a script that appends to it regardless.
+            env.unset.insert("GITHUB_ACTIONS");
+            if env_var(&["GITHUB_STEP_SUMMARY"]).is_some() {
+                env.insert("GITHUB_STEP_SUMMARY", "/dev/null");
+            }
         }
         moto::ask_for_report(&mut env, directory);
         env.insert("MERIDIAN_HARNESS", &server.url);
@@ -525,7 +537,12 @@ impl Runner<'_> {
             },
             faults: evidence.results(),
             limits: [
-                limits::cases(&scenario.limits, &analysis.application, service_result),
+                limits::cases(
+                    &scenario.limits,
+                    &analysis.application,
+                    service_result,
+                    &trace,
+                ),
                 crate::trace::balance::cases(&scenario.test_faults, &trace),
             ]
             .concat(),

@@ -3,6 +3,7 @@
 
 mod event;
 mod go_log;
+mod go_plugin;
 mod libtest_log;
 mod plugins;
 mod tail;
@@ -101,6 +102,7 @@ fn summary(event: &TestEvent) -> String {
     match event {
         TestEvent::Enter(scope) => format!("enter {}", scope.test.as_deref().unwrap_or_default()),
         TestEvent::Pause { test } => format!("pause {test}"),
+        TestEvent::Unsupported { runner } => format!("unsupported {runner}"),
         TestEvent::End {
             test,
             outcome: Outcome::Failed,

@@ -1,20 +1,22 @@
 //! The tests of a run and their requests: who called what from where, and how it ended.
 
+pub mod audit;
 pub mod balance;
 pub(crate) mod builder;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use meridian_chaos::Part;
 use meridian_kms::{KeyRef, Operation, RegionName};
 pub use meridian_node::CallDetails;
 use meridian_scenario::{Phase, TestFault};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::write_effect::WriteEffect;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Trace {
     /// By ID. Empty if no test runner reported.
     pub tests: BTreeMap<String, TestRecord>,
@@ -22,18 +24,22 @@ pub struct Trace {
     pub requests: Vec<TracedRequest>,
     /// For each test fault of the scenario, the index of the request at which it began.
     pub triggers: Vec<Option<usize>>,
+    /// The test runners that ran without a plugin, such as `mocha 13.0.0`.
+    pub unsupported_runners: BTreeSet<String>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct TestRecord {
     /// Nothing if the run ended first.
     pub outcome: Option<TestOutcome>,
+    #[serde(skip)]
     pub duration: Duration,
     pub returned: Option<Returned>,
 }
 
 /// What a test got from the call into its application in which the last injected error happened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Returned {
     Raised,
@@ -48,7 +54,7 @@ pub enum Returned {
 }
 
 /// The type of a test's error.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Category {
     Assertion,
@@ -60,14 +66,14 @@ pub enum Category {
     Error,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TestOutcome {
     Passed,
     Skipped,
     Failed(TestFailure),
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TestFailure {
     pub phase: Phase,
@@ -83,7 +89,7 @@ pub struct TestFailure {
 }
 
 /// The part of a test that is running.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Scope {
     /// Nothing for a call that cannot be attributed to a test.
@@ -95,7 +101,7 @@ pub struct Scope {
 }
 
 /// A line of the project's own code.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Frame {
     /// Relative to the working directory, if it is inside.
@@ -107,8 +113,11 @@ pub struct Frame {
 }
 
 /// A request with its retries.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TracedRequest {
+    /// Its position in the trace.
+    #[serde(skip)]
+    pub index: usize,
     pub scope: Scope,
     /// Innermost first. Empty if no plugin reported it.
     pub stack: Vec<Frame>,
@@ -120,6 +129,7 @@ pub struct TracedRequest {
     pub key_facts: Option<KeyFacts>,
     pub by_alias: bool,
     pub is_grpc: bool,
+    #[serde(default, with = "CallDetailsFields")]
     pub details: CallDetails,
     pub client: Client,
     pub effect: WriteEffect,
@@ -130,8 +140,17 @@ pub struct TracedRequest {
     pub faults: Vec<usize>,
 }
 
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "CallDetails", default = "CallDetails::default")]
+struct CallDetailsFields {
+    has_marker: bool,
+    is_filtered: bool,
+    has_session: bool,
+}
+
 /// The client that has sent a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Client {
     /// Where it was created, with its settings, if a plugin knows.
     pub name: Option<String>,
@@ -140,9 +159,11 @@ pub struct Client {
     pub has_plugin: bool,
     /// A plugin can trigger its timeout early.
     pub can_time_out: bool,
+    /// Releases up to 0.3.0 knew no stack or client name for its requests, and their IDs had neither.
+    pub has_new_stack: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyFacts {
     pub primary: RegionName,
     /// The other regions that have the key.
@@ -154,18 +175,26 @@ pub struct KeyFacts {
     pub can_rotate: bool,
     /// An enabled, customer managed, symmetric key without a change under way.
     pub is_steady: bool,
+    /// A customer managed key of another type that is enabled everywhere. Only a new key can rotate it.
+    #[serde(default)]
+    pub rotates_by_alias: bool,
+    /// A rotation has begun, and the request's region does not use the new material yet.
+    #[serde(default)]
+    pub awaits_rotation: bool,
     pub has_aliases: bool,
-    /// Its key material expires in one region days before it does in another.
+    /// Its key material expires days earlier in one region than in another.
     pub expires_unevenly: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
     pub request_id: String,
+    /// When it arrived, by the emulated clock.
+    pub at_ms: i64,
     pub end: AttemptEnd,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AttemptEnd {
     Succeeded,
     /// With this error code, by the rules of KMS.
@@ -187,6 +216,10 @@ impl AttemptEnd {
             }
             AttemptEnd::Succeeded | AttemptEnd::NoResponse => None,
         }
+    }
+
+    pub fn is_refused(&self) -> bool {
+        matches!(self, AttemptEnd::Refused(_))
     }
 
     pub fn is_injected(&self) -> bool {

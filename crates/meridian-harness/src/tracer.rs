@@ -270,6 +270,7 @@ impl State {
         let mut changes = self.catch_up();
         let index = self.builder.add_attempt(call);
         let attempt = self.builder.trace.requests[index].attempts.len() - 1;
+        self.builder.trace.requests[index].attempts[attempt].at_ms = self.clock.elapsed_ms();
         if attempt == 0 {
             let facts = call
                 .key

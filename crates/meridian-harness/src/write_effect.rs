@@ -5,18 +5,23 @@ use std::collections::BTreeSet;
 use meridian_chaos::Part;
 use meridian_kms::{Key, KeyRef, Region, RegionName};
 use meridian_scenario::test_fault::Item;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-#[derive(Clone, Debug, Default)]
+use crate::key_facts::materials_that_expire_early;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct WriteEffect {
     /// The parts of its region that a stale read could miss.
+    #[serde(with = "parts_by_name")]
     pub parts: BTreeSet<Part>,
     /// The regions that get a replication message because of it.
     pub sent_to: BTreeSet<RegionName>,
     pub items: Vec<ItemChange>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ItemChange {
     pub item: Item,
     /// Identifies the item within its run.
@@ -99,6 +104,10 @@ fn items(key: &Key) -> BTreeSet<(Item, String)> {
     );
     if shared.origin == meridian_kms::Origin::External {
         add(Item::KeyMaterials, names(key.held_ids().iter()));
+        add(
+            Item::MaterialsThatExpireEarly,
+            materials_that_expire_early(key),
+        );
     }
     add(Item::RotationSchedules, flag(shared.automatic.is_some()));
     add(Item::Rotations, names(0..shared.on_demand_rotations));
@@ -108,4 +117,22 @@ fn items(key: &Key) -> BTreeSet<(Item, String)> {
 
 fn names(all: impl Iterator<Item = impl ToString>) -> Vec<String> {
     all.map(|it| it.to_string()).collect()
+}
+
+mod parts_by_name {
+    use meridian_scenario::test_fault::StalePart;
+    use serde::{Deserialize as _, Deserializer, Serializer};
+
+    use super::{BTreeSet, Part};
+
+    pub fn serialize<S: Serializer>(parts: &BTreeSet<Part>, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_seq(parts.iter().copied().map(StalePart))
+    }
+
+    pub fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<BTreeSet<Part>, D::Error> {
+        Ok(Vec::<StalePart>::deserialize(from)?
+            .into_iter()
+            .map(|it| it.0)
+            .collect())
+    }
 }

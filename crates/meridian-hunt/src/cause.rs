@@ -17,6 +17,7 @@ pub enum Rule {
     GivesUp,
     CachedError,
     NoRetries,
+    NoBackoff,
     NotIdempotent,
     KeyLeftOver,
     StaleRead,
@@ -40,6 +41,18 @@ impl Rule {
 
     pub fn advice(self) -> &'static str {
         self.texts().1
+    }
+
+    /// Whether it is never more than a warning.
+    pub fn is_warning(self) -> bool {
+        matches!(
+            self,
+            Rule::GivesUp
+                | Rule::KeyLeftOver
+                | Rule::NoBackoff
+                | Rule::SlowFailover
+                | Rule::Undecided
+        )
     }
 
     pub fn link(self) -> String {
@@ -71,6 +84,10 @@ impl Rule {
             Rule::NoRetries => (
                 "no-retries",
                 "Turn on the retries of your SDK or gRPC channel, or retry throttling and server errors yourself, with backoff.",
+            ),
+            Rule::NoBackoff => (
+                "no-backoff",
+                "Immediate retries prolong throttling: wait longer before each one, with jitter.",
             ),
             Rule::NotIdempotent => (
                 "not-idempotent",

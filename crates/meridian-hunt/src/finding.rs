@@ -85,8 +85,15 @@ pub struct Finding {
     pub scenario: PathBuf,
     /// The command line that repeats it.
     pub again: String,
+    /// Only the name of the error's type makes it an error.
+    pub rests_on_text: bool,
     #[serde(skip)]
     pub(crate) rule: Rule,
+    #[serde(skip)]
+    pub(crate) hides_cause: bool,
+    /// The application's outermost line on the path.
+    #[serde(skip)]
+    pub(crate) entry: Option<Location>,
 }
 
 impl Finding {
@@ -95,6 +102,8 @@ impl Finding {
         let name = &self.name;
         match (self.kind, self.rule, self.sometimes) {
             (None, ..) => format!("without any fault, {}", self.failure),
+            _ if self.hides_cause => format!("hides the cause of its error if {name}"),
+            (_, Rule::NoBackoff, _) => format!("retries without a pause if {name}"),
             (_, Rule::GivesUp, _) => format!("gives up if {name}"),
             (_, Rule::KeyLeftOver, _) => format!("leaves a key behind if {name}"),
             (_, Rule::CachedError, _) => format!("keeps failing if {name}"),
@@ -124,14 +133,17 @@ impl Finding {
 
     /// Whether the application passed on an error that it could not have avoided.
     pub fn is_giving_up(&self) -> bool {
-        self.rule == Rule::GivesUp
+        self.rule == Rule::GivesUp && !self.hides_cause
     }
 
-    /// The fatal call with its line, if that is known.
+    /// The fatal call with its line, if that is known. Many callers can share that line.
     pub fn call(&self) -> String {
-        match &self.location {
-            Some(location) => format!("{location}: {}", self.request),
-            None => self.request.clone(),
+        match (&self.location, &self.entry) {
+            (Some(location), Some(entry)) if entry.to_string() != location.to_string() => {
+                format!("{location}: {} (from {entry})", self.request)
+            }
+            (Some(location), _) => format!("{location}: {}", self.request),
+            (None, _) => self.request.clone(),
         }
     }
 
@@ -171,6 +183,12 @@ impl Finding {
             details.push(("path", steps.join(" > ")));
         }
         details.extend(test.into_iter().chain(error));
+        if self.rests_on_text {
+            details.push((
+                "note",
+                "judged by the name of the error's type, which blames the key or the data".into(),
+            ));
+        }
         details.extend(self.also.iter().map(|it| ("also", it.clone())));
         details.push((
             "advice",

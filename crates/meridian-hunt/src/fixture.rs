@@ -40,6 +40,7 @@ pub fn trace(text: &str) -> Trace {
         };
         trace.tests.insert((*test).into(), passed);
         trace.requests.push(TracedRequest {
+            index,
             scope: Scope {
                 test: Some((*test).into()),
                 ..Scope::default()
@@ -55,7 +56,7 @@ pub fn trace(text: &str) -> Trace {
                 ..Client::default()
             },
             effect: effect(operation),
-            key: (*operation != "ListKeys").then(|| KeyRef {
+            key: (!operation.starts_with("List")).then(|| KeyRef {
                 account: Default::default(),
                 id: KeyId::from_random([u8::from(has("other-key")); 16], true),
             }),
@@ -66,13 +67,16 @@ pub fn trace(text: &str) -> Trace {
                 is_imported: has("imported"),
                 can_rotate: !has("imported"),
                 is_steady: true,
+                rotates_by_alias: false,
+                awaits_rotation: false,
                 has_aliases: false,
                 expires_unevenly: false,
             }),
-            by_alias: true,
+            by_alias: *operation != "DescribeKey",
             target_region: None,
             attempts: vec![Attempt {
                 request_id: format!("request-{index}"),
+                at_ms: 0,
                 end,
             }],
             faults: has("refused").then_some(0).into_iter().collect(),

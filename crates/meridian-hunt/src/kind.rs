@@ -1,29 +1,50 @@
-//! The kinds of faults, by the names that `--only` takes.
+//! The kinds of faults, with all that planning and judging know about each.
 
 use serde::{Serialize, Serializer};
 
-/// In the order in which they get their turn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Kind {
-    RegionsDown,
-    EndingOutages,
-    LastingRefusals,
-    LateReads,
-    SlowRegions,
-    LostAnswers,
-    RefusedCalls,
-    SlowCalls,
-    Rotations,
-    ExpiredMaterial,
-    SecondFaults,
-    DisabledKeys,
-    HungCalls,
-    ShortPages,
-    UnreadableKeys,
-    OperatorChanges,
-    Deadlines,
-    Quotas,
-    RareStaleness,
+use crate::cause::Rule;
+use InFixtures::{Always, InApplicationCode, Never};
+use OnFailure::{AfterRetry, Is, Outage, Unusable};
+use Source::{Documented, Inferred, Reported};
+
+pub(crate) struct Properties {
+    name: &'static str,
+    /// The name that a release has given it, if that is another. `--only` and the JSON keep it.
+    released_name: Option<&'static str>,
+    source: Source,
+    is_default: bool,
+    /// It aims at a dependency that the fault-free run has shown, so it is tried before the kinds
+    /// that fit any request.
+    pub is_targeted: bool,
+    /// One test can get several at once, because a correct application notices none.
+    pub combines: bool,
+    in_fixtures: InFixtures,
+    /// The kinds from whose runs this one is planned.
+    pub follows: &'static [Kind],
+    pub on_failure: OnFailure,
+    /// Correct code has other work to do after it, so a different end state is no damage.
+    pub changes_state: bool,
+    /// A correct application is slower under it.
+    pub takes_time: bool,
+}
+
+/// What it means if a test fails under a fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OnFailure {
+    Is(Rule),
+    /// The same, unless the client did not even retry.
+    AfterRetry(Rule),
+    /// The fault outlasts the SDK's retries, so the application's reaction decides.
+    Outage,
+    /// The key fails with this code in one region, for good.
+    Unusable(&'static str),
+}
+
+/// Whether a kind is tried in fixtures. Nearly every fixture gives up under a refusal.
+enum InFixtures {
+    Never,
+    InApplicationCode,
+    Always,
 }
 
 /// Why we believe that AWS has a kind of fault.
@@ -45,86 +66,136 @@ impl Source {
     }
 }
 
-impl Kind {
-    pub const ALL: [Kind; 19] = [
-        Kind::RegionsDown,
-        Kind::EndingOutages,
-        Kind::LastingRefusals,
-        Kind::LateReads,
-        Kind::SlowRegions,
-        Kind::LostAnswers,
-        Kind::RefusedCalls,
-        Kind::SlowCalls,
-        Kind::Rotations,
-        Kind::ExpiredMaterial,
-        Kind::SecondFaults,
-        Kind::DisabledKeys,
-        Kind::HungCalls,
-        Kind::ShortPages,
-        Kind::UnreadableKeys,
-        Kind::OperatorChanges,
-        Kind::Deadlines,
-        Kind::Quotas,
-        Kind::RareStaleness,
-    ];
+macro_rules! kinds {
+    ($($kind:ident $fields:tt)*) => {
+        /// In the order in which they get their turn. Which test gets a fault depends on it.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum Kind { $($kind),* }
 
-    pub fn name(self) -> &'static str {
-        match self {
-            Kind::RegionsDown => "regions-down",
-            Kind::EndingOutages => "recovery",
-            Kind::LastingRefusals => "persistent-errors",
-            Kind::LateReads => "stale-read",
-            Kind::SlowRegions => "replication-lag",
-            Kind::LostAnswers => "lost-response",
-            Kind::RefusedCalls => "refused-calls",
-            Kind::SlowCalls => "slow-calls",
-            Kind::Rotations => "rotations",
-            Kind::ExpiredMaterial => "expired-material",
-            Kind::SecondFaults => "combined-faults",
-            Kind::DisabledKeys => "disabled-keys",
-            Kind::HungCalls => "hung-calls",
-            Kind::ShortPages => "short-pages",
-            Kind::UnreadableKeys => "unreadable-keys",
-            Kind::OperatorChanges => "operator-changes",
-            Kind::Deadlines => "deadlines",
-            Kind::Quotas => "quotas",
-            Kind::RareStaleness => "rare-staleness",
+        impl Kind {
+            pub const ALL: [Kind; [$(Kind::$kind),*].len()] = [$(Kind::$kind),*];
+
+            pub(crate) fn properties(self) -> &'static Properties {
+                match self { $(Kind::$kind => const { &Properties $fields }),* }
+            }
         }
+    };
+}
+
+kinds! {
+    RegionsDown {
+        name: "regions-down", released_name: None, source: Reported,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Outage, changes_state: false, takes_time: true,
+    }
+    Recovery {
+        name: "recovery", released_name: Some("ending-outages"), source: Inferred,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never,
+        follows: &[Kind::RegionsDown],
+        on_failure: Outage, changes_state: false, takes_time: true,
+    }
+    PersistentErrors {
+        name: "persistent-errors", released_name: Some("lasting-refusals"), source: Documented,
+        is_default: true, is_targeted: false, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Outage, changes_state: false, takes_time: true,
+    }
+    StaleRead {
+        name: "stale-read", released_name: Some("late-reads"), source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Always, follows: &[],
+        on_failure: Is(Rule::StaleRead), changes_state: false, takes_time: true,
+    }
+    ReplicationLag {
+        name: "replication-lag", released_name: Some("slow-regions"), source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Always, follows: &[],
+        on_failure: Is(Rule::ReplicationLag), changes_state: false, takes_time: true,
+    }
+    LostResponse {
+        name: "lost-response", released_name: Some("lost-answers"), source: Inferred,
+        is_default: true, is_targeted: true, combines: true, in_fixtures: Always, follows: &[],
+        on_failure: AfterRetry(Rule::NotIdempotent), changes_state: false, takes_time: false,
+    }
+    RefusedCalls {
+        name: "refused-calls", released_name: None, source: Documented,
+        is_default: true, is_targeted: false, combines: true, in_fixtures: Never, follows: &[],
+        on_failure: AfterRetry(Rule::ErrorHandling), changes_state: false, takes_time: true,
+    }
+    SlowCalls {
+        name: "slow-calls", released_name: None, source: Inferred,
+        is_default: true, is_targeted: false, combines: true, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::Timeout), changes_state: false, takes_time: true,
+    }
+    Rotations {
+        name: "rotations", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: true, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::Rotation), changes_state: true, takes_time: false,
+    }
+    ExpiredMaterial {
+        name: "expired-material", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Unusable("KMSInvalidStateException"), changes_state: true, takes_time: true,
+    }
+    // Each of its faults is judged by its own kind.
+    CombinedFaults {
+        name: "combined-faults", released_name: Some("second-faults"), source: Inferred,
+        is_default: true, is_targeted: false, combines: false, in_fixtures: Never,
+        follows: &[Kind::RegionsDown, Kind::PersistentErrors, Kind::LostResponse, Kind::StaleRead],
+        on_failure: Is(Rule::Undecided), changes_state: false, takes_time: true,
+    }
+    // Disabling a key is meant to stop its users.
+    DisabledKeys {
+        name: "disabled-keys", released_name: None, source: Documented,
+        is_default: false, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Unusable("DisabledException"), changes_state: true, takes_time: false,
+    }
+    // A hung call costs the SDK's whole timeout.
+    HungCalls {
+        name: "hung-calls", released_name: None, source: Reported,
+        is_default: false, is_targeted: false, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::Timeout), changes_state: false, takes_time: true,
+    }
+    ShortPages {
+        name: "short-pages", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::Pagination), changes_state: false, takes_time: false,
+    }
+    UnreadableKeys {
+        name: "unreadable-keys", released_name: None, source: Reported,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::UnreadableKey), changes_state: true, takes_time: true,
+    }
+    OperatorChanges {
+        name: "operator-changes", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::OperatorChange), changes_state: true, takes_time: false,
+    }
+    Deadlines {
+        name: "deadlines", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: InApplicationCode, follows: &[],
+        on_failure: Is(Rule::Expiry), changes_state: true, takes_time: false,
+    }
+    Quotas {
+        name: "quotas", released_name: None, source: Documented,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::Throttling), changes_state: false, takes_time: true,
+    }
+    RareStaleness {
+        name: "rare-staleness", released_name: None, source: Reported,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: InApplicationCode, follows: &[],
+        on_failure: Is(Rule::StaleRead), changes_state: false, takes_time: true,
+    }
+}
+
+impl Kind {
+    pub fn name(self) -> &'static str {
+        self.properties().name
     }
 
-    /// The name that a release has given it, if that is another. `--only` and the JSON keep it.
     pub fn released_name(self) -> Option<&'static str> {
-        Some(match self {
-            Kind::EndingOutages => "ending-outages",
-            Kind::LastingRefusals => "lasting-refusals",
-            Kind::LateReads => "late-reads",
-            Kind::SlowRegions => "slow-regions",
-            Kind::LostAnswers => "lost-answers",
-            Kind::SecondFaults => "second-faults",
-            _ => return None,
-        })
+        self.properties().released_name
     }
 
     pub fn source(self) -> Source {
-        match self {
-            Kind::LastingRefusals
-            | Kind::LateReads
-            | Kind::SlowRegions
-            | Kind::RefusedCalls
-            | Kind::Rotations
-            | Kind::ExpiredMaterial
-            | Kind::DisabledKeys
-            | Kind::OperatorChanges
-            | Kind::Deadlines
-            | Kind::Quotas
-            | Kind::ShortPages => Source::Documented,
-            Kind::RegionsDown | Kind::HungCalls | Kind::UnreadableKeys | Kind::RareStaleness => {
-                Source::Reported
-            }
-            Kind::EndingOutages | Kind::LostAnswers | Kind::SlowCalls | Kind::SecondFaults => {
-                Source::Inferred
-            }
-        }
+        self.properties().source
     }
 
     pub fn from_name(name: &str) -> Option<Kind> {
@@ -133,51 +204,22 @@ impl Kind {
             .find(|it| it.name() == name || it.released_name() == Some(name))
     }
 
-    /// Disabling a key is meant to stop its users, and a hung call costs the SDK's whole timeout.
-    pub(crate) fn is_default(self) -> bool {
-        !matches!(self, Kind::DisabledKeys | Kind::HungCalls)
-    }
-
-    /// The kinds from whose runs this one is planned.
-    pub(crate) fn follows(self) -> &'static [Kind] {
-        match self {
-            Kind::EndingOutages => &[Kind::RegionsDown],
-            Kind::SecondFaults => &[
-                Kind::RegionsDown,
-                Kind::LastingRefusals,
-                Kind::LostAnswers,
-                Kind::LateReads,
-            ],
-            _ => &[],
-        }
-    }
-
-    /// Whether one test can get several at once, because a correct application notices none.
-    pub(crate) fn combines(self) -> bool {
-        matches!(
-            self,
-            Kind::LostAnswers | Kind::RefusedCalls | Kind::SlowCalls | Kind::Rotations
-        )
-    }
-
-    /// Whether it is tried in fixtures, where a failure is only a warning. Nearly every fixture gives
-    /// up under the others.
     pub(crate) fn applies_to_fixtures(self, is_test_code: bool) -> bool {
-        match self {
-            Kind::LateReads | Kind::SlowRegions | Kind::LostAnswers => true,
-            Kind::Deadlines | Kind::RareStaleness => !is_test_code,
-            _ => false,
+        match self.properties().in_fixtures {
+            Never => false,
+            InApplicationCode => !is_test_code,
+            Always => true,
         }
     }
 
     /// The kinds that `--only` selects.
     pub(crate) fn selected(only: &[Kind]) -> Vec<Kind> {
         let is_selected = |kind: &Kind| match only {
-            [] => kind.is_default(),
-            _ if *kind == Kind::RareStaleness && only.contains(&Kind::LateReads) => true,
+            [] => kind.properties().is_default,
+            _ if *kind == Kind::RareStaleness && only.contains(&Kind::StaleRead) => true,
             _ => only
                 .iter()
-                .any(|it| it == kind || it.follows().contains(kind)),
+                .any(|it| it == kind || it.properties().follows.contains(kind)),
         };
         Kind::ALL.into_iter().filter(is_selected).collect()
     }

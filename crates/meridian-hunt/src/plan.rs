@@ -19,15 +19,19 @@ use crate::suite::{Call, Site, Suite, TestId, by_test, hash, shape, shapes};
 /// The faults that are tried at a call which only another fault has caused.
 const SECOND_KINDS: [Kind; 5] = [
     Kind::ShortPages,
-    Kind::LastingRefusals,
-    Kind::LateReads,
-    Kind::LostAnswers,
+    Kind::PersistentErrors,
+    Kind::StaleRead,
+    Kind::LostResponse,
     Kind::RefusedCalls,
 ];
 
 /// A fault at a call, which any one of the equivalent cases of its test function can try.
+#[derive(Clone)]
 pub struct Candidate {
     pub kind: Kind,
+    /// The kind of each fault of a placement, which says what it means. They differ from `kind` for
+    /// combined faults.
+    pub fault_kinds: Vec<Kind>,
     pub site: Site,
     /// One for each of those cases. The first one tries it.
     pub placements: Vec<Placement>,
@@ -40,7 +44,8 @@ pub struct Candidate {
     pub runs_alone: bool,
     /// A failure can only be a warning.
     pub is_rare: bool,
-    /// Lower numbers are tried earlier: a new line, then a new path to it, then a new test.
+    /// Lower numbers are tried earlier: a new line, then a new path to it, then a new test. A
+    /// fault that fits any request comes one step later.
     pub priority: u8,
     /// Equal for the same fault on the same path, where the application makes the same requests.
     pub path: u64,
@@ -65,7 +70,7 @@ pub enum State {
     /// With the reason.
     NotTried(&'static str),
     /// It was planned from another fault's run, and its call did not come again. Or another test has
-    /// shown that its path passes the error on.
+    /// shown what its path does.
     Dropped,
 }
 
@@ -84,14 +89,14 @@ pub struct Plan {
 }
 
 impl Plan {
-    pub fn new(kinds: Vec<Kind>, suite: &Suite, calm: &Trace) -> Plan {
+    pub fn new(kinds: Vec<Kind>, suite: &Suite, fault_free: &Trace) -> Plan {
         let mut plan = Plan {
             candidates: Vec::new(),
             kinds: kinds.clone(),
             index: BTreeMap::new(),
             covered: BTreeSet::new(),
         };
-        for requests in by_test(calm).values() {
+        for requests in by_test(fault_free).values() {
             for call in suite.calls(requests) {
                 let applies = |it: &&Kind| {
                     it.applies_to_fixtures(call.request.is_from_test_code())
@@ -99,7 +104,7 @@ impl Plan {
                 };
                 for &kind in kinds.iter().filter(applies) {
                     for variant in rules::variants(kind, &call, suite) {
-                        plan.add(kind, variant, None, &call, suite);
+                        plan.add((kind, kind), variant, None, &call, suite);
                     }
                 }
             }
@@ -109,26 +114,29 @@ impl Plan {
             let Candidate {
                 kind, placements, ..
             } = &mut plan.candidates[index];
-            let choice =
-                if kind.combines() { *kind as u64 } else { *key } % placements.len() as u64;
+            let choice = if kind.properties().combines {
+                *kind as u64
+            } else {
+                *key
+            } % placements.len() as u64;
             placements.rotate_left(usize::try_from(choice).unwrap_or_default());
         }
         plan
     }
 
-    /// `first` is the fault that has caused the call, if one has.
+    /// `first` is the fault that has caused the call, if one has. The two are then combined faults.
     fn add(
         &mut self,
-        kind: Kind,
+        (kind, fault_kind): (Kind, Kind),
         variant: Variant,
-        first: Option<&TestFault>,
+        first: Option<(Kind, &TestFault)>,
         call: &Call<'_>,
         suite: &Suite,
     ) {
         if !self.kinds.contains(&kind) {
             return;
         }
-        let request = call.request;
+        let (request, (first_kind, first)) = (call.request, first.unzip());
         let is_in_fixture =
             suite.is_in_fixture(request) && variant.fault.effect != TestEffect::Expire;
         let fault = (
@@ -166,10 +174,16 @@ impl Plan {
             }
             return;
         }
-        let repeats =
-            u8::from(!self.covered.insert(at_line)) + u8::from(!self.covered.insert(on_path));
+        let tier = match kind {
+            // Without a second region, it teaches little more than the refusal at the same line.
+            Kind::RegionsDown if suite.spare_regions(request).is_empty() => 2,
+            _ => u8::from(!kind.properties().is_targeted),
+        };
+        let mut is_repeat = |place| u8::from(!self.covered.insert(hash((place, tier))));
+        let repeats = is_repeat(at_line) + is_repeat(on_path);
         self.candidates.push(Candidate {
             kind,
+            fault_kinds: first_kind.into_iter().chain([fault_kind]).collect(),
             site: call.site.clone(),
             placements: vec![placement],
             state: State::Waiting,
@@ -179,7 +193,8 @@ impl Plan {
             is_rare: variant.is_rare,
             priority: repeats
                 + 3 * u8::from(variant.is_secondary || is_in_fixture)
-                + u8::from(variant.is_rare),
+                + u8::from(variant.is_rare)
+                + tier,
             path: hash((
                 on_path,
                 shapes(call.same_call()),
@@ -209,50 +224,69 @@ impl Plan {
         let calls = suite.calls(&requests);
         let mut calls = calls
             .iter()
-            .skip_while(|it| !std::ptr::eq(it.request, trigger));
+            .skip_while(|it| it.request.index != trigger.index);
         let Some(call) = calls.next() else { return };
         let has_gone_on = call.later().next().is_some();
         match &first.effect {
             TestEffect::Outage { .. } if has_gone_on => {
                 let brief = Variant::new(&first.region, outage(UNAVAILABLE, true, call));
-                self.add(Kind::EndingOutages, brief, None, call, suite);
+                self.add((Kind::Recovery, kind), brief, None, call, suite);
             }
             TestEffect::Disconnect if has_gone_on && trigger.client.can_time_out => {
                 let silence = Variant::new(
                     &format!("{} silent", first.region),
                     call.fault(TestEffect::Silence),
                 );
-                return self.add(kind, silence, None, call, suite);
+                return self.add((kind, kind), silence, None, call, suite);
             }
             TestEffect::Disconnect | TestEffect::Silence => return,
             TestEffect::Refuse { code, .. } if code == THROTTLED && is_retried(call) => {
                 let endless = Variant::new("retries", outage(THROTTLED, false, call));
-                self.add(Kind::SecondFaults, endless, None, call, suite);
+                self.add((Kind::CombinedFaults, kind), endless, None, call, suite);
             }
             TestEffect::Lose => {
                 if let Some(delay) = rules::lag::delay_beyond_rotation(call) {
                     let lose = Variant::new("late retry", first.clone()).rare_if(true);
-                    self.add(Kind::SecondFaults, lose, Some(&delay), call, suite);
+                    self.add(
+                        (Kind::CombinedFaults, kind),
+                        lose,
+                        Some((Kind::SlowCalls, &delay)),
+                        call,
+                        suite,
+                    );
                 }
-                for stale in rules::lag::late_reads(call) {
-                    self.add(Kind::SecondFaults, stale, Some(first), call, suite);
+                for stale in rules::lag::stale_reads(call) {
+                    self.add(
+                        (Kind::CombinedFaults, Kind::StaleRead),
+                        stale,
+                        Some((kind, first)),
+                        call,
+                        suite,
+                    );
                 }
             }
             _ => {}
         }
         for new in calls.filter(|it| it.request.shares_faults_with(trigger) && !suite.has_seen(it))
         {
-            for kind in SECOND_KINDS {
+            for second in SECOND_KINDS {
                 // The first variant is enough here.
-                if let Some(mut variant) = rules::variants(kind, new, suite).into_iter().next() {
-                    variant.label = format!("{} {}", kind.name(), variant.fault.region);
-                    self.add(Kind::SecondFaults, variant, Some(first), new, suite);
+                if let Some(mut variant) = rules::variants(second, new, suite).into_iter().next() {
+                    variant.label = format!("{} {}", second.name(), variant.fault.region);
+                    self.add(
+                        (Kind::CombinedFaults, second),
+                        variant,
+                        Some((kind, first)),
+                        new,
+                        suite,
+                    );
                 }
             }
         }
     }
 
-    /// A path has passed an error on unchanged, or waits for longer than the hunt. It does so in other tests too.
+    /// A path has passed an error on unchanged, has only retried, or waits for longer than the hunt. It
+    /// does so in other tests too.
     pub fn drop_same_path(&mut self, index: usize) {
         let path = self.candidates[index].path;
         for it in self
@@ -308,10 +342,10 @@ mod tests {
     use crate::describe::sentence;
     use crate::fixture::trace;
 
-    fn plan(only: &[Kind], calm: &str) -> (Plan, Suite) {
-        let (calm, kinds) = (trace(calm), Kind::selected(only));
-        let suite = Suite::of(&calm);
-        (Plan::new(kinds, &suite, &calm), suite)
+    fn plan(only: &[Kind], fault_free: &str) -> (Plan, Suite) {
+        let (fault_free, kinds) = (trace(fault_free), Kind::selected(only));
+        let suite = Suite::of(&fault_free);
+        (Plan::new(kinds, &suite, &fault_free), suite)
     }
 
     fn planned(plan: &Plan) -> Vec<String> {
@@ -331,9 +365,9 @@ mod tests {
 
     #[test]
     fn the_callers_of_a_generic_helper_are_the_sites() {
-        let calm =
+        let fault_free =
             "a us Encrypt retry:9<app:1; a us Decrypt retry:9<app:2; a us Decrypt retry:9<app:3";
-        let (plan, _) = plan(&[Kind::RefusedCalls], calm);
+        let (plan, _) = plan(&[Kind::RefusedCalls], fault_free);
         let sites = plan.candidates.iter().map(|it| it.site.to_string());
         let expected = ["Encrypt at app:1", "Decrypt at app:2", "Decrypt at app:3"];
         assert_eq!(sites.collect::<Vec<_>>(), expected);
@@ -341,12 +375,15 @@ mod tests {
 
     #[test]
     fn a_test_s_own_calls_are_targets_only_without_application_code() {
-        let calm = "a us CreateAlias test:1; a us Encrypt app:1; b us Decrypt test:2";
+        let fault_free = "a us CreateAlias test:1; a us Encrypt app:1; b us Decrypt test:2";
         let expected = [
             "Encrypt at app:1: Encrypt in us-test-1 is throttled once",
             "Decrypt at test:2: Decrypt in us-test-1 is throttled once",
         ];
-        assert_eq!(planned(&plan(&[Kind::RefusedCalls], calm).0), expected);
+        assert_eq!(
+            planned(&plan(&[Kind::RefusedCalls], fault_free).0),
+            expected
+        );
     }
 
     #[test]
@@ -372,8 +409,8 @@ mod tests {
 
     #[test]
     fn a_write_is_seen_late_only_where_the_application_reads_it() {
-        let calm = "a us CreateAlias app:1; a us Encrypt test:1; b us CreateAlias app:1; b us Encrypt app:2";
-        let (plan, _) = plan(&[Kind::LateReads], calm);
+        let fault_free = "a us CreateAlias app:1; a us Encrypt test:1; b us CreateAlias app:1; b us Encrypt app:2";
+        let (plan, _) = plan(&[Kind::StaleRead], fault_free);
         let [only] = &plan.candidates[..] else {
             panic!("{:?}", planned(&plan))
         };
@@ -383,7 +420,7 @@ mod tests {
     #[test]
     fn a_failover_gets_second_faults_and_an_outage_that_ends() {
         let (mut plan, suite) = plan(
-            &[Kind::EndingOutages, Kind::SecondFaults],
+            &[Kind::Recovery, Kind::CombinedFaults],
             "a us Encrypt app:1 replicated",
         );
         let outage = plan.candidates[0].placements[0].faults[0].clone();

@@ -19,16 +19,19 @@ use crate::suite::Site;
 pub struct Report {
     /// The most harmful first.
     pub findings: Vec<Finding>,
+    pub unconfirmed: Vec<Unconfirmed>,
+    /// If the budget ran out: one that should be enough.
+    pub needed_budget: Option<Duration>,
     pub notes: Vec<String>,
     /// The tests that fail without any fault.
     pub failing_tests: Vec<String>,
     /// The command fails with them. A runner that retries tests may still pass.
-    pub calm_failed: bool,
+    pub fault_free_failed: bool,
     pub(crate) has_lost_plugin: bool,
-    /// With the calm run.
+    /// With the fault-free run.
     pub runs: usize,
     pub took: Duration,
-    pub calm_took: Duration,
+    pub fault_free_took: Duration,
     /// Zero if no test runner reported.
     pub tests: usize,
     /// `--only` chose the kinds.
@@ -47,6 +50,16 @@ pub enum Status {
     Incomplete,
     /// None of the selected kinds applies to any call.
     NothingToTry,
+}
+
+/// A test that failed under a fault when the budget had no run left to confirm that.
+#[derive(Serialize)]
+pub struct Unconfirmed {
+    /// As in a [`Finding`].
+    pub name: String,
+    pub test: Option<String>,
+    pub call: String,
+    pub failure: String,
 }
 
 /// What became of the faults of one kind.
@@ -129,7 +142,7 @@ impl Report {
             let with = |state| states.iter().filter(|it| **it == state).count();
             let first_untried = || {
                 self.not_tried()
-                    .any(|(it, _)| kind.follows().contains(&it.kind))
+                    .any(|(it, _)| kind.properties().follows.contains(&it.kind))
             };
             let skipped = match (self.plan.kinds.contains(&kind), self.is_restricted) {
                 _ if !states.is_empty() => None,
@@ -193,29 +206,34 @@ impl Report {
         if new(Severity::Warning) > 0 {
             verdict += &format!(", {}", count(new(Severity::Warning), "warning"));
         }
+        if !self.unconfirmed.is_empty() {
+            verdict += &format!(", {}", count(self.unconfirmed.len(), "unconfirmed failure"));
+        }
         if accepted > 0 {
             verdict += &format!(", {accepted} in the baseline");
         }
         if !self.is_complete() {
             verdict += ", and the hunt is incomplete";
         }
-        (verdict, self.extent())
+        (verdict, self.extent().join("; "))
     }
 
-    fn extent(&self) -> String {
+    /// How much was tried, and then each thing that was not.
+    pub fn extent(&self) -> Vec<String> {
         let kinds = self.kinds();
         let (tried, planned): (usize, usize) = (
             kinds.iter().map(|it| it.tried).sum(),
             kinds.iter().map(|it| it.planned).sum(),
         );
-        let mut text = format!(
+        let tried = format!(
             "{tried} of {} at {}, in {} and {:.0} s ({:.1} times the fault-free run)",
             count(planned, "fault"),
             count(self.coverage().len(), "call site"),
             count(self.runs, "run"),
             self.took.as_secs_f64(),
-            self.took.div_duration_f64(self.calm_took),
+            self.took.div_duration_f64(self.fault_free_took),
         );
+        let mut parts = vec![tried];
         let mut untried: BTreeMap<&str, BTreeMap<Kind, usize>> = BTreeMap::new();
         for (candidate, reason) in self.not_tried() {
             *untried
@@ -229,24 +247,24 @@ impl Report {
                 .iter()
                 .map(|(kind, count)| format!("{count} {}", kind.name()))
                 .collect();
-            text += &format!("; not tried: {} ({reason})", kinds.join(", "));
+            parts.push(format!("not tried: {} ({reason})", kinds.join(", ")));
         }
         if !self.failing_tests.is_empty() {
-            text += &format!(
-                "; left out: {} (failing without any fault)",
+            parts.push(format!(
+                "left out: {} (failing without any fault)",
                 count(self.failing_tests.len(), "test")
-            );
+            ));
         }
         if self.has_lost_plugin {
-            text += "; the plugin did not load";
+            parts.push("the plugin did not load".to_owned());
         }
         let reasons: BTreeSet<&str> = kinds.iter().filter_map(|it| it.skipped).collect();
         for reason in reasons {
             let skipped = kinds.iter().filter(|it| it.skipped == Some(reason));
             let names: Vec<&str> = skipped.map(|it| it.kind.name()).collect();
-            text += &format!("; skipped: {} ({reason})", names.join(", "));
+            parts.push(format!("skipped: {} ({reason})", names.join(", ")));
         }
-        text
+        parts
     }
 
     /// A case for each finding, which fails from a severity on, and for each fault that was survived.

@@ -55,16 +55,16 @@ impl Variant {
 
 pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     match kind {
-        Kind::LateReads => lag::late_reads(call),
+        Kind::StaleRead => lag::stale_reads(call),
         Kind::Deadlines => deadlines::deadlines(call, suite),
         _ if call.request.kms_operation().is_none() => Vec::new(),
         Kind::RegionsDown => network::regions_down(call, suite),
-        Kind::LastingRefusals => network::lasting_refusals(call, suite),
-        Kind::LostAnswers => network::lost_answers(call),
+        Kind::PersistentErrors => network::persistent_errors(call, suite),
+        Kind::LostResponse => network::lost_responses(call),
         Kind::RefusedCalls => one(call, refuse(THROTTLED, 1)),
         Kind::SlowCalls => one(call, TestEffect::Delay(network::SLOW_CALL)),
         Kind::HungCalls => one(call, TestEffect::Hang),
-        Kind::SlowRegions => lag::slow_regions(call),
+        Kind::ReplicationLag => lag::replication_lag(call),
         Kind::RareStaleness => lag::rare_staleness(call),
         Kind::Rotations => operator::rotations(call),
         Kind::OperatorChanges => operator::changes(call, suite),
@@ -74,7 +74,7 @@ pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
         Kind::UnreadableKeys => contract::unreadable_keys(call),
         Kind::Quotas => contract::quotas(call),
         // These are planned from the runs of other kinds.
-        Kind::EndingOutages | Kind::SecondFaults => Vec::new(),
+        Kind::Recovery | Kind::CombinedFaults => Vec::new(),
     }
 }
 

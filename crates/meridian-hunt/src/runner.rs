@@ -1,5 +1,6 @@
 //! Runs the command once, with some faults and some of its tests.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -9,16 +10,17 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use futures::future::LocalBoxFuture;
-use meridian_analysis::Application;
 use meridian_harness::app::{Exit, Output, run_shell};
+use meridian_harness::limits::missing_material;
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
 use meridian_harness::{Control, Interrupted, Plan, Plugins, RunTime, SkipWaits, Status, advice};
+use meridian_kms::KeyRef;
 use meridian_scenario::TestFault;
 
 use crate::suite::TestId;
 
 /// How many lines at the end of a command's output stand for its error.
-const ERROR_LINES: usize = 60;
+pub const ERROR_LINES: usize = 60;
 
 /// How much of the end of a command's output is kept.
 const OUTPUT_BYTES_MAX: u64 = 4 << 20;
@@ -54,7 +56,9 @@ pub struct Runner<'a> {
 #[derive(Default)]
 pub struct Run {
     pub trace: Trace,
-    pub application: Application,
+    pub keys_left: usize,
+    /// The keys whose replicas cannot decrypt some ciphertexts at the end, and that in words.
+    pub missing_material: Option<(BTreeSet<KeyRef>, String)>,
     pub exit: Option<Exit>,
     /// The end of what the command wrote.
     pub output: String,
@@ -144,7 +148,9 @@ impl<'a> Runner<'a> {
             took: began.elapsed(),
             time: result.time,
             trace: result.trace,
-            application: result.application,
+            keys_left: result.application.keys_left,
+            missing_material: missing_material(&result.application)
+                .map(|(risk, words)| (risk.keys.clone(), words)),
         })
     }
 }

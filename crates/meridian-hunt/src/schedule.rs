@@ -6,12 +6,21 @@ use std::time::Duration;
 use meridian_harness::trace::Trace;
 use meridian_scenario::{TestEffect, TestFault};
 
-use crate::kind::Kind;
+use crate::kind::{Kind, OnFailure};
 use crate::plan::{Candidate, Placement, State};
+use crate::runner::Run;
 use crate::suite::TestId;
 
 /// How many faults of a kind that combines one test gets at most.
 const COMBINED_MAX: usize = 16;
+
+/// A test is slow if it takes this many times as long as a run of a typical one. Its faults then
+/// come so many priorities later.
+const SLOW_FACTOR: u32 = 3;
+const SLOW_PRIORITY: u8 = 2;
+
+/// About how long an SDK sleeps until it gives up, unless a plugin removes that.
+const SDK_BACKOFF: Duration = Duration::from_secs(2);
 
 /// A candidate in a trial.
 #[derive(Clone)]
@@ -46,38 +55,142 @@ pub fn delay_of(fault: &TestFault) -> Duration {
     Duration::from_millis(span.unwrap_or_default().ms().unsigned_abs())
 }
 
-fn duration_of(test: &TestId, calm: &Trace) -> Duration {
-    let record = test.as_ref().and_then(|it| calm.tests.get(it));
-    record.map(|it| it.duration).unwrap_or_default()
+/// What runs are expected to take, from the fault-free run.
+pub struct Costs<'a> {
+    trace: &'a Trace,
+    /// A run without any test.
+    pub start: Duration,
+    /// A test that takes longer than this is slow.
+    slow: Duration,
+    skips_waits: bool,
 }
 
-/// The waiting candidates. Within a priority, every kind gets a turn before any gets a second one.
-fn in_turns(candidates: &[Candidate]) -> Vec<usize> {
+/// What the waiting candidates will take, without the faults and repeats that they lead to.
+#[derive(Clone, Copy, Default)]
+pub struct Estimate {
+    pub time: Duration,
+    /// The part of it that needs no CPU.
+    pub waiting: Duration,
+}
+
+impl<'a> Costs<'a> {
+    pub fn new(fault_free: &'a Run) -> Costs<'a> {
+        let mut times: Vec<Duration> = fault_free
+            .trace
+            .tests
+            .values()
+            .map(|it| it.duration)
+            .collect();
+        times.sort();
+        // Tests may have run in parallel, so their times can add up to more than the run's.
+        let start = fault_free
+            .took
+            .saturating_sub(times.iter().sum())
+            .max(fault_free.took / 10);
+        let median = times
+            .get(times.len().saturating_sub(1) / 2)
+            .copied()
+            .unwrap_or_default();
+        Costs {
+            trace: &fault_free.trace,
+            start,
+            slow: (start + median) * SLOW_FACTOR,
+            skips_waits: fault_free.time.has_plugin,
+        }
+    }
+
+    fn of_test(&self, test: &TestId) -> Duration {
+        let record = test.as_ref().and_then(|it| self.trace.tests.get(it));
+        record.map(|it| it.duration).unwrap_or_default()
+    }
+
+    fn of_faults(&self, candidate: &Candidate) -> Duration {
+        let of_fault = |(fault, kind): (&TestFault, &Kind)| match fault.effect {
+            TestEffect::Delay(_) => delay_of(fault),
+            _ if self.skips_waits => Duration::ZERO,
+            _ if kind.properties().on_failure == OnFailure::Outage
+                && candidate.client.name.is_none() =>
+            {
+                SDK_BACKOFF
+            }
+            _ => delay_of(fault),
+        };
+        candidate.placements[0]
+            .faults
+            .iter()
+            .zip(&candidate.fault_kinds)
+            .map(of_fault)
+            .sum()
+    }
+
+    fn priority(&self, candidate: &Candidate) -> u8 {
+        let is_slow = self.of_test(candidate.placements[0].test()) > self.slow;
+        candidate.priority + SLOW_PRIORITY * u8::from(is_slow)
+    }
+
+    pub fn estimate(&self, candidates: &[Candidate]) -> Estimate {
+        let mut estimate = Estimate::default();
+        // A test gets one trial in each run, and an exclusive one has the run to itself.
+        let mut trials: BTreeMap<(&TestId, bool), u32> = BTreeMap::new();
+        let mut combined: BTreeMap<(&TestId, Kind), usize> = BTreeMap::new();
+        for candidate in candidates.iter().filter(|it| it.state == State::Waiting) {
+            let placement = &candidate.placements[0];
+            let count = combined
+                .entry((placement.test(), candidate.kind))
+                .or_default();
+            if !candidate.kind.properties().combines || count.is_multiple_of(COMBINED_MAX) {
+                *trials
+                    .entry((placement.test(), placement.is_exclusive))
+                    .or_default() += 1;
+                estimate.time += self.of_test(placement.test());
+            }
+            *count += 1;
+            estimate.waiting += self.of_faults(candidate);
+        }
+        let counts = |is_exclusive| {
+            trials
+                .iter()
+                .filter(move |it| it.0.1 == is_exclusive)
+                .map(|it| *it.1)
+        };
+        let runs = counts(true).sum::<u32>() + counts(false).max().unwrap_or_default();
+        estimate.time += self.start * runs + estimate.waiting;
+        estimate
+    }
+}
+
+/// The waiting candidates with their priorities. Within a priority, every kind gets a turn before
+/// any gets a second one.
+fn in_turns(candidates: &[Candidate], costs: &Costs<'_>) -> Vec<(u8, usize)> {
     let mut turns: BTreeMap<(u8, Kind), usize> = BTreeMap::new();
     let mut waiting = Vec::new();
     for (index, candidate) in candidates.iter().enumerate() {
-        let turn = turns
-            .entry((candidate.priority, candidate.kind))
-            .or_default();
+        let priority = costs.priority(candidate);
+        let turn = turns.entry((priority, candidate.kind)).or_default();
         *turn += 1;
         if candidate.state == State::Waiting {
-            waiting.push((candidate.priority, *turn, candidate.kind, index));
+            waiting.push((priority, *turn, candidate.kind, index));
         }
     }
     waiting.sort();
-    waiting.into_iter().map(|it| it.3).collect()
+    waiting.into_iter().map(|it| (it.0, it.3)).collect()
 }
 
 /// Takes waiting candidates for one run that lasts about `time` at most, and marks them as running.
-pub fn next_run(candidates: &mut [Candidate], calm: &Trace, time: Duration) -> Vec<Trial> {
-    let waiting = in_turns(candidates);
+pub fn next_run(candidates: &mut [Candidate], costs: &Costs<'_>, time: Duration) -> Vec<Trial> {
+    let waiting = in_turns(candidates, costs);
+    let top = waiting.first().map_or(0, |it| it.0);
+    // Less promising faults use the run too, as long as they at most double its time.
+    let mut spare = costs.start;
     let mut trials: BTreeMap<TestId, (Kind, Trial)> = BTreeMap::new();
     let (mut cost, mut is_closed) = (Duration::ZERO, false);
-    for index in waiting {
+    for (priority, index) in waiting {
         let candidate = &mut candidates[index];
         let joins = |it: &Placement| {
             trials.get(it.test()).is_some_and(|(kind, trial)| {
-                *kind == candidate.kind && kind.combines() && trial.0.len() < COMBINED_MAX
+                *kind == candidate.kind
+                    && kind.properties().combines
+                    && trial.0.len() < COMBINED_MAX
             })
         };
         let fits = |it: &Placement| match (trials.len(), is_closed || it.is_exclusive) {
@@ -91,10 +204,16 @@ pub fn next_run(candidates: &mut [Candidate], calm: &Trace, time: Duration) -> V
             continue;
         }
         let placement = candidate.placements[0].clone();
+        let mut added = costs.of_faults(candidate);
         if !joins(&placement) {
-            cost += duration_of(placement.test(), calm);
+            added += costs.of_test(placement.test());
         }
-        cost += placement.faults.iter().map(delay_of).sum::<Duration>();
+        spare = match spare.checked_sub(added) {
+            _ if priority == top => spare + added,
+            Some(left) => left,
+            None => continue,
+        };
+        cost += added;
         is_closed |= placement.is_exclusive;
         candidate.state = State::Running;
         let trial = trials.entry(placement.test().clone());
@@ -113,16 +232,23 @@ pub fn next_run(candidates: &mut [Candidate], calm: &Trace, time: Duration) -> V
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::trace;
+    use crate::fixture::{run, trace};
     use crate::plan::Plan;
     use crate::suite::Suite;
 
-    /// The kind of each trial of each run, with its number of faults.
-    fn runs(only: &[Kind], calm: &str) -> Vec<Vec<(Kind, usize)>> {
-        let calm = trace(calm);
-        let mut plan = Plan::new(Kind::selected(only), &Suite::of(&calm), &calm);
+    /// The kind of each trial of each run, with its number of faults. A run takes 10 s to start, and
+    /// the test `slow` a minute.
+    fn runs(only: &[Kind], fault_free: &str) -> Vec<Vec<(Kind, usize)>> {
+        let mut fault_free = run(trace(fault_free));
+        fault_free.took = Duration::from_secs(10);
+        if let Some(slow) = fault_free.trace.tests.get_mut("slow") {
+            slow.duration = Duration::from_secs(60);
+            fault_free.took += slow.duration;
+        }
+        let (trace, costs) = (&fault_free.trace, Costs::new(&fault_free));
+        let mut plan = Plan::new(Kind::selected(only), &Suite::of(trace), trace);
         let next = || {
-            let trials = next_run(&mut plan.candidates, &calm, Duration::MAX);
+            let trials = next_run(&mut plan.candidates, &costs, Duration::MAX);
             let kind = |it: &Trial| (plan.candidates[it.0[0].candidate].kind, it.0.len());
             (!trials.is_empty()).then(|| trials.iter().map(kind).collect())
         };
@@ -130,17 +256,47 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_gets_a_turn_before_any_gets_a_second_and_outages_come_first() {
-        use Kind::{LastingRefusals, RefusedCalls, RegionsDown};
-        let calm = "a us Encrypt app:1 replicated; a us Decrypt app:2 replicated";
-        let runs = runs(&[RefusedCalls, LastingRefusals, RegionsDown], calm).concat();
+    fn faults_at_a_dependency_come_before_refusals_and_kinds_take_turns() {
+        use Kind::{PersistentErrors, RefusedCalls, ShortPages};
+        let fault_free = "a us ListKeys app:1; a us ListKeys app:2";
+        let runs = runs(&[RefusedCalls, PersistentErrors, ShortPages], fault_free).concat();
         let first = [
-            (RegionsDown, 1),
-            (LastingRefusals, 1),
+            (ShortPages, 1),
+            (ShortPages, 1),
+            (PersistentErrors, 1),
             (RefusedCalls, 2),
-            (RegionsDown, 1),
         ];
         assert_eq!(runs[..4], first);
+    }
+
+    #[test]
+    fn a_slow_test_waits_for_the_others() {
+        use Kind::{LostResponse, ShortPages};
+        let fault_free = "slow us CreateKey app:1; z us ListKeys app:2; z us ListKeys app:3";
+        let expected = [[(ShortPages, 1)], [(ShortPages, 1)], [(LostResponse, 1)]];
+        assert_eq!(runs(&[LostResponse, ShortPages], fault_free), expected);
+    }
+
+    #[test]
+    fn the_estimate_counts_starts_tests_and_delays() {
+        let mut fault_free = run(trace(
+            "a us ListKeys app:1; a us ListKeys app:2; b us ListKeys app:3",
+        ));
+        fault_free.took = Duration::from_secs(12);
+        fault_free
+            .trace
+            .tests
+            .values_mut()
+            .for_each(|it| it.duration = Duration::from_secs(1));
+        let trace = &fault_free.trace;
+        let plan = Plan::new(
+            vec![Kind::SlowCalls, Kind::ShortPages],
+            &Suite::of(trace),
+            trace,
+        );
+        let estimate = Costs::new(&fault_free).estimate(&plan.candidates);
+        assert_eq!(estimate.waiting.as_millis(), 3 * 1_200);
+        assert_eq!((estimate.time - estimate.waiting).as_secs(), 3 * 10 + 5);
     }
 
     #[test]

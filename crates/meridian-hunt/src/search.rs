@@ -1,8 +1,8 @@
-//! The hunt itself: the calm run, then runs with faults until the plan or the budget is used up.
+//! The hunt itself: the fault-free run, then runs with faults until the plan or the budget is used up.
 
 mod cached_errors;
-mod calm_run;
 mod control;
+mod fault_free_run;
 mod record;
 #[cfg(test)]
 mod scripted;
@@ -31,23 +31,27 @@ use crate::baseline::Baseline;
 use crate::finding::{Finding, FindingFiles};
 use crate::kind::Kind;
 use crate::plan::{Plan, State};
-use crate::report::Report;
+use crate::report::{Report, Unconfirmed};
 use crate::runner::{Run, RunExecutor, RunRequest, Runner, last_lines};
-use crate::schedule::{Trial, delay_of, next_run};
+use crate::schedule::{Costs, Trial, delay_of, next_run};
 use crate::suite::{Suite, TestId};
 use crate::verdict::{Evidence, Verdict};
 
-const CALM_TIME_LIMIT: Duration = Duration::from_secs(600);
-/// A run, and each test in it, may take this many times as long as in the calm run, and some more.
+const FAULT_FREE_TIME_LIMIT: Duration = Duration::from_secs(600);
+/// A run, and each test in it, may take this many times as long as in the fault-free run, and some more.
 const TIME_LIMIT_FACTOR: u32 = 5;
 const TIME_LIMIT_MARGIN: Duration = Duration::from_secs(30);
 /// What a fault adds to the time limit for the SDK's backoff, and for a call that hangs. The longest
 /// default read timeout is boto3's 60 s.
 const BACKOFF_TIME: Duration = Duration::from_secs(60);
 const HANG_TIME: Duration = Duration::from_secs(75);
-/// How long a run should take at most, so that findings appear early. A calm run may be longer.
+/// How long a run should take at most, so that findings appear early. A fault-free run may be longer.
 const RUN_TIME: Duration = Duration::from_secs(20);
 const FIRST_RUN_TIME: Duration = Duration::from_secs(2);
+
+/// The budget for a complete hunt allows for the runs that an estimate cannot know.
+const BUDGET_FACTOR: u32 = 2;
+const USEFUL_JOBS_MAX: usize = 8;
 
 const OUT_OF_TIME: &str = "the budget ran out";
 
@@ -71,10 +75,17 @@ pub struct Options<'a> {
 }
 
 pub enum Event<'a> {
-    CalmRun {
+    FaultFreeRun {
         tests: usize,
         requests: usize,
         took: Duration,
+    },
+    Planned {
+        faults: usize,
+        /// With the given number of jobs. Failures and combined faults add to it.
+        time: Duration,
+        /// More jobs than that, if the runs will mostly wait.
+        useful_jobs: Option<usize>,
     },
     Progress {
         done: usize,
@@ -90,7 +101,7 @@ pub enum Event<'a> {
 struct Search<'a> {
     options: &'a Options<'a>,
     executor: &'a dyn RunExecutor,
-    calm: Run,
+    fault_free: Run,
     skip_waits: SkipWaits,
     suite: Suite,
     progress: RefCell<Progress>,
@@ -100,6 +111,7 @@ struct Search<'a> {
 struct Progress {
     plan: Plan,
     findings: Vec<Finding>,
+    unconfirmed: Vec<Unconfirmed>,
     files: FindingFiles,
     notes: Vec<String>,
     runs: usize,
@@ -129,22 +141,23 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
 }
 
 async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Result<Report> {
-    let time_limit = CALM_TIME_LIMIT.max(options.budget);
-    let calm_run::CalmRun {
-        run: calm,
+    let time_limit = FAULT_FREE_TIME_LIMIT.max(options.budget);
+    let fault_free_run::FaultFreeRun {
+        run: fault_free,
         skip_waits,
         note,
-    } = calm_run::run(executor, options.plan.app.skip_waits, time_limit).await?;
-    check_calm(&calm, options)?;
-    (options.on_event)(Event::CalmRun {
-        tests: calm.trace.tests.len(),
-        requests: calm.trace.requests.len(),
-        took: calm.took,
+    } = fault_free_run::run(executor, options.plan.app.skip_waits, time_limit).await?;
+    check_fault_free(&fault_free, options)?;
+    (options.on_event)(Event::FaultFreeRun {
+        tests: fault_free.trace.tests.len(),
+        requests: fault_free.trace.requests.len(),
+        took: fault_free.took,
     });
-    let suite = Suite::of(&calm.trace);
+    let suite = Suite::of(&fault_free.trace);
     let progress = RefCell::new(Progress {
-        plan: Plan::new(Kind::selected(&options.only), &suite, &calm.trace),
+        plan: Plan::new(Kind::selected(&options.only), &suite, &fault_free.trace),
         findings: Vec::new(),
+        unconfirmed: Vec::new(),
         files: FindingFiles {
             directory: options.directory.clone(),
         },
@@ -158,64 +171,80 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
     let search = Search {
         options,
         executor,
-        calm,
+        fault_free,
         skip_waits,
         suite,
         progress,
     };
     note.into_iter().for_each(|it| search.note(it));
     let failing_tests = search.leave_out_failing_tests();
-    if let Some(variable) = search.calm.lost_plugin {
+    if let Some(variable) = search.fault_free.lost_plugin {
         search.note(format!(
             "the plugin did not load, so tests and lines are unknown: the command must keep ${variable}, not replace it, and must not bundle the SDK"
         ));
     }
-    search.report_calm_harm()?;
+    let unsupported = &search.fault_free.trace.unsupported_runners;
+    for runner in unsupported {
+        search.note(format!(
+            "{runner} has no plugin, so the whole command counts as one test"
+        ));
+    }
+    search.show_plan();
+    search.report_fault_free_harm()?;
     search.run_plan().await?;
     search.find_cached_errors().await?;
+    let time_left = search.estimate().0;
     let mut progress = search.progress.into_inner();
     for candidate in &mut progress.plan.candidates {
         if candidate.state == State::Waiting {
             candidate.state = State::NotTried(OUT_OF_TIME);
         }
     }
+    let mut states = progress.plan.candidates.iter().map(|it| it.state);
+    let is_out_of_time =
+        !progress.unconfirmed.is_empty() || states.any(|it| it == State::NotTried(OUT_OF_TIME));
     progress.findings.sort_by_key(Finding::harm_rank);
     Ok(Report {
         failing_tests,
-        calm_failed: search.calm.failure_of(&None).is_some(),
-        has_lost_plugin: search.calm.lost_plugin.is_some(),
+        fault_free_failed: search.fault_free.failure_of(&None).is_some(),
+        has_lost_plugin: search.fault_free.lost_plugin.is_some() || !unsupported.is_empty(),
+        needed_budget: is_out_of_time.then(|| (executor.elapsed() + time_left) * BUDGET_FACTOR),
+        unconfirmed: progress.unconfirmed,
         findings: progress.findings,
         notes: progress.notes,
         runs: progress.runs,
         took: executor.elapsed(),
-        calm_took: search.calm.took,
-        tests: search.calm.trace.tests.len(),
+        fault_free_took: search.fault_free.took,
+        tests: search.fault_free.trace.tests.len(),
         is_restricted: !options.only.is_empty(),
         plan: progress.plan,
     })
 }
 
-fn check_calm(calm: &Run, options: &Options<'_>) -> anyhow::Result<()> {
-    for warning in &calm.setup_warnings {
+fn check_fault_free(fault_free: &Run, options: &Options<'_>) -> anyhow::Result<()> {
+    for warning in &fault_free.setup_warnings {
         (options.on_event)(Event::Warning(warning));
     }
-    let mut callers = calm.trace.requests.iter().map(|it| &it.scope.test);
-    if calm.failed_tests().next().is_some()
-        && calm.exit != Some(Exit::TimedOut)
-        && callers.any(|it| calm.has_passed(it))
+    let mut callers = fault_free.trace.requests.iter().map(|it| &it.scope.test);
+    if fault_free.failed_tests().next().is_some()
+        && fault_free.exit != Some(Exit::TimedOut)
+        && callers.any(|it| fault_free.has_passed(it))
     {
         return Ok(());
     }
-    let error = match calm.exit.and_then(|it| it.failure()) {
+    let error = match fault_free.exit.and_then(|it| it.failure()) {
         Some(why) => format!(
             "the command {why} without any fault:\n{}",
-            last_lines(&calm.output, 15)
+            last_lines(&fault_free.output, 15)
         ),
-        None if calm.no_calls_causes.is_empty() => return Ok(()),
+        None if fault_free.no_calls_causes.is_empty() => return Ok(()),
         None => "the command made no KMS call".to_owned(),
     };
     Err(
-        match (&calm.missing_keys, calm.no_calls_causes.as_slice()) {
+        match (
+            &fault_free.missing_keys,
+            fault_free.no_calls_causes.as_slice(),
+        ) {
             (Some(keys), _) => advice(
                 error,
                 format!(
@@ -240,12 +269,12 @@ impl Search<'_> {
             while running.len() < self.options.jobs && !self.time_left().is_zero() {
                 let time = match self.progress.borrow().runs {
                     1 => FIRST_RUN_TIME,
-                    _ => RUN_TIME.max(self.calm.took).min(self.time_left()),
+                    _ => RUN_TIME.max(self.fault_free.took).min(self.time_left()),
                 };
                 let time = time / u32::try_from(self.options.jobs).unwrap_or(1);
                 let trials = next_run(
                     &mut self.progress.borrow_mut().plan.candidates,
-                    &self.calm.trace,
+                    &Costs::new(&self.fault_free),
                     time,
                 );
                 if trials.is_empty() {
@@ -265,6 +294,25 @@ impl Search<'_> {
                 None => return Ok(()),
             }
         }
+    }
+
+    /// The time for the waiting candidates, and how many jobs would keep one core busy.
+    fn estimate(&self) -> (Duration, usize) {
+        let estimate =
+            Costs::new(&self.fault_free).estimate(&self.progress.borrow().plan.candidates);
+        let (work, jobs) = (estimate.time - estimate.waiting, self.options.jobs as f64);
+        let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
+        let time = estimate.time.div_f64(jobs).max(work.div_f64(cores));
+        (time, estimate.time.div_duration_f64(work) as usize)
+    }
+
+    fn show_plan(&self) {
+        let (time, jobs) = self.estimate();
+        (self.options.on_event)(Event::Planned {
+            faults: self.progress.borrow().plan.candidates.len(),
+            time,
+            useful_jobs: Some(jobs.min(USEFUL_JOBS_MAX)).filter(|it| *it > self.options.jobs),
+        });
     }
 
     fn time_left(&self) -> Duration {
@@ -315,21 +363,19 @@ impl Search<'_> {
         if self.time_left().is_zero() {
             return Ok(None);
         }
-        let (selection, calm) = (self.selection(tests), &self.calm);
-        let times = || calm.trace.tests.values().map(|it| it.duration);
-        // Tests may have run in parallel, so their times can add up to more than the run's.
-        let start = calm.took.saturating_sub(times().sum()).max(calm.took / 10);
-        let longest = start + times().max().unwrap_or_default();
+        let (selection, fault_free) = (self.selection(tests), &self.fault_free);
+        let times = fault_free.trace.tests.values().map(|it| it.duration);
+        let longest = Costs::new(fault_free).start + times.max().unwrap_or_default();
         let delay = faults.iter().map(longest_delay).max().unwrap_or_default();
         let stall_limit = longest * TIME_LIMIT_FACTOR + TIME_LIMIT_MARGIN + delay;
         let injected: Duration = faults
             .iter()
             .map(|it| longest_delay(it) + BACKOFF_TIME)
             .sum();
-        let time_limit = calm.took * TIME_LIMIT_FACTOR + TIME_LIMIT_MARGIN + injected;
+        let time_limit = fault_free.took * TIME_LIMIT_FACTOR + TIME_LIMIT_MARGIN + injected;
         let overtime = self
             .time_left()
-            .saturating_add(calm.took * 2 + TIME_LIMIT_MARGIN);
+            .saturating_add(fault_free.took * 2 + TIME_LIMIT_MARGIN);
         self.progress.borrow_mut().runs += 1;
         let run = self.executor.run(RunRequest {
             tests: selection,
@@ -348,16 +394,25 @@ impl Search<'_> {
         faults: &'e [TestFault],
         offset: usize,
     ) -> Evidence<'e> {
-        let candidate = &self.progress.borrow().plan.candidates[trial.0[0].candidate];
-        Evidence {
+        let candidates = &self.progress.borrow().plan.candidates;
+        let candidate = &candidates[trial.0[0].candidate];
+        let fault_kinds = trial
+            .0
+            .iter()
+            .flat_map(|it| &candidates[it.candidate].fault_kinds);
+        let evidence = Evidence {
+            fault_kinds: fault_kinds.copied().collect(),
             kind: candidate.kind,
             is_rare: candidate.is_rare,
             suite: &self.suite,
-            calm: &self.calm,
+            fault_free: &self.fault_free,
             run,
             faults,
             offset,
-        }
+        };
+        #[cfg(debug_assertions)]
+        crate::recorded::record(&evidence);
+        evidence
     }
 
     /// Runs trials together, and settles each.
@@ -404,7 +459,8 @@ impl Search<'_> {
             {
                 let _ = other.settled.clone().await;
             }
-            self.verify(trial, problem, &run, was_alone).await?;
+            self.verify(trial, problem.clone(), &run, was_alone).await?;
+            self.record_if_unconfirmed(trial, &problem);
             self.show_progress();
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! What the calm run shows: the call sites, and which test reaches each.
+//! What the fault-free run shows: the call sites, and which test reaches each.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
@@ -191,23 +191,26 @@ pub fn shapes<'a>(requests: impl Iterator<Item = &'a TracedRequest>) -> u64 {
 }
 
 impl Suite {
-    pub fn of(calm: &Trace) -> Suite {
+    pub fn of(fault_free: &Trace) -> Suite {
         let spreads_key = |it: &&TracedRequest| {
-            !it.is_from_test_code() && it.kms_operation() == Some(Operation::ReplicateKey)
+            let is_test_main = it.scope.test.is_none() && it.scope.phase == Phase::Setup;
+            !it.is_from_test_code()
+                && !is_test_main
+                && it.kms_operation() == Some(Operation::ReplicateKey)
         };
         let mut suite = Suite {
-            managed_keys: calm
+            managed_keys: fault_free
                 .requests
                 .iter()
                 .filter(spreads_key)
                 .filter_map(|it| it.key)
                 .collect(),
-            has_tests: !calm.tests.is_empty(),
-            wrappers: wrappers(&calm.requests),
+            has_tests: !fault_free.tests.is_empty(),
+            wrappers: wrappers(&fault_free.requests),
             ..Suite::default()
         };
         let mut regions = BTreeSet::new();
-        for (test, requests) in by_test(calm) {
+        for (test, requests) in by_test(fault_free) {
             let function = test.as_ref().and_then(|it| it.split('[').next());
             let body = requests
                 .iter()
@@ -264,13 +267,13 @@ impl Suite {
         self.signatures.get(test).copied().unwrap_or_default()
     }
 
-    /// Whether any test gets an error on the path of a request in the calm run.
+    /// Whether any test gets an error on the path of a request in the fault-free run.
     pub fn has_errors_on_path(&self, request: &TracedRequest) -> bool {
         self.paths_with_errors
             .contains(&hash((request.path(), &request.operation)))
     }
 
-    /// For a request of the calm run: whether the application has laid out the key's regions itself.
+    /// For a request of the fault-free run: whether the application has laid out the key's regions itself.
     pub fn manages_key_of(&self, request: &TracedRequest) -> bool {
         request
             .key
@@ -313,7 +316,7 @@ impl Suite {
         request.scope.phase != Phase::Body || request.scope.shared && self.has_tests
     }
 
-    /// Whether its test makes such a call in the calm run.
+    /// Whether its test makes such a call in the fault-free run.
     pub fn has_seen(&self, call: &Call<'_>) -> bool {
         self.sites.contains(&(
             call.request.scope.test.clone(),
@@ -323,7 +326,7 @@ impl Suite {
         ))
     }
 
-    /// Whether no other test sends the operation from the same line in the calm run.
+    /// Whether no other test sends the operation from the same line in the fault-free run.
     pub fn is_only_test_at_line(&self, request: &TracedRequest) -> bool {
         let line = (self.frame(request), &request.operation);
         let mut lines = self.regions_of_line.keys();
@@ -337,13 +340,13 @@ impl Suite {
             .get(&(request.scope.test.clone(), request.operation.clone()))
     }
 
-    /// Whether the test gets the error of a failed request in the calm run too.
+    /// Whether the test gets the error of a failed request in the fault-free run too.
     pub fn expects_error_of(&self, request: &TracedRequest) -> bool {
         let codes = self.errors_expected_of(request).zip(request.end().code());
         codes.is_some_and(|(expected, code)| expected.contains(code))
     }
 
-    /// Whether the test gets any error from the operation of a request in the calm run.
+    /// Whether the test gets any error from the operation of a request in the fault-free run.
     pub fn expects_any_error_at(&self, request: &TracedRequest) -> bool {
         self.errors_expected_of(request).is_some()
     }

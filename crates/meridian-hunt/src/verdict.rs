@@ -1,6 +1,8 @@
 //! Judges what one test did under the faults of a trial.
 
 mod damage;
+pub mod error_text;
+mod failed_test;
 mod harm;
 mod id;
 mod rule;
@@ -11,12 +13,12 @@ use meridian_scenario::test_fault::Item;
 use meridian_scenario::{Phase, TestEffect, TestFault};
 
 use crate::cause::{Cause, Rule};
-use crate::fatal_request::{category, last_unhandled, named_in_error, summary};
 use crate::finding::Severity;
-use crate::kind::Kind;
+use crate::kind::{Kind, OnFailure, Properties};
 use crate::rules::lag::hides_while_active;
 use crate::runner::Run;
 use crate::suite::Suite;
+use failed_test::{FailedTest, last_unhandled};
 pub use harm::missing_material;
 
 pub enum Verdict {
@@ -47,7 +49,13 @@ pub struct Damage {
 pub struct Problem {
     pub cause: Cause,
     pub released_id: Option<String>,
+    /// Those from releases that knew no stack for its requests.
+    pub stackless_ids: Vec<String>,
     pub severity: Severity,
+    /// Only the name of the error's type makes it an error.
+    pub rests_on_text: bool,
+    /// The application gave up with an error that neither names nor wraps that of KMS.
+    pub hides_cause: bool,
     /// The application gave no sign of it.
     pub is_silent: bool,
     pub damage: Option<Damage>,
@@ -67,13 +75,15 @@ pub struct Problem {
 /// One test in one run.
 pub struct Evidence<'a> {
     pub suite: &'a Suite,
-    pub calm: &'a Run,
+    pub fault_free: &'a Run,
     pub run: &'a Run,
     pub kind: Kind,
     pub is_rare: bool,
     /// The faults of the trial, and the index of the first among those of the run.
     pub faults: &'a [TestFault],
     pub offset: usize,
+    /// The kind of each of those faults.
+    pub fault_kinds: Vec<Kind>,
 }
 
 impl<'a> Evidence<'a> {
@@ -82,114 +92,112 @@ impl<'a> Evidence<'a> {
         *self.run.trace.triggers.get(self.offset + fault)?
     }
 
+    /// The trigger and the index of each fault that has begun.
+    fn began(&self) -> impl Iterator<Item = (usize, usize)> {
+        (0..self.faults.len()).filter_map(|it| Some((self.trigger(it)?, it)))
+    }
+
+    fn properties(&self, fault: usize) -> &'static Properties {
+        self.fault_kinds[fault].properties()
+    }
+
+    /// Those of the test, from the one at which the first fault began.
+    pub fn requests(&self) -> Vec<&'a TracedRequest> {
+        let first = self.began().min().map_or(usize::MAX, |it| it.0);
+        let since = self.run.trace.requests.iter().skip(first);
+        since
+            .filter(|it| it.scope.test == self.faults[0].test)
+            .collect()
+    }
+
     pub fn verdict(&self) -> Verdict {
-        let failure = self.run.failure_of(&self.faults[0].test);
-        let began = (0..self.faults.len()).filter_map(|it| Some((self.trigger(it)?, it)));
-        let Some((first, _)) = began.clone().min() else {
-            let test_failed = failure.is_some();
-            return Verdict::NotReached { test_failed };
-        };
-        let (before, since) = self.run.trace.requests.split_at(first);
-        let in_test = since
-            .iter()
-            .filter(|it| it.scope.test == self.faults[0].test);
-        let requests: Vec<&TracedRequest> = in_test.collect();
-        let Some(failure) = failure else {
-            let faults: Vec<_> = began.map(|it| it.1).collect();
-            return self.verdict_without_failure(&faults, &requests);
-        };
-        if failure.timed_out && self.faults.iter().any(takes_time) {
-            return Verdict::TestTimedOut;
+        let (requests, error) = (self.requests(), self.run.failure_of(&self.faults[0].test));
+        let takes_time = self.fault_kinds.iter().any(|it| it.properties().takes_time);
+        let test_failed = error.is_some();
+        match (self.began().last(), error) {
+            (None, _) => Verdict::NotReached { test_failed },
+            (Some((_, last)), None) => self.verdict_without_failure(last, &requests),
+            (_, Some(error)) if error.timed_out && takes_time => Verdict::TestTimedOut,
+            (_, Some(error)) => self.verdict_on_failure(&FailedTest::new(self, error, &requests)),
         }
-        let named = named_in_error(&requests, &failure);
-        let noticed = || {
-            let mut reads = requests[1..].iter().copied();
-            let is_stale = |it: usize| matches!(self.faults[it].effect, TestEffect::Stale(_));
-            reads.find(|it| self.fault_of(it).is_some_and(is_stale))
-        };
-        let unhandled = last_unhandled(&requests, self.suite);
-        let fatal = named.or(unhandled).or_else(noticed).unwrap_or(requests[0]);
-        // Without a fault of its own, it is the last one that began before it.
-        let position = before.len()
-            + since
-                .iter()
-                .position(|it| std::ptr::eq(it, fatal))
-                .unwrap_or_default();
-        let preceding = began.filter(|(trigger, _)| *trigger <= position).max();
-        let blamed = self
-            .fault_of(fatal)
-            .or(preceding.map(|it| it.1))
-            .unwrap_or_default();
-        let rule = self.rule(blamed, fatal, named.is_some(), &failure, &requests);
-        let Some(mut refined) =
-            self.refine((rule, blamed), fatal, named.is_some(), &failure, &requests)
-        else {
+    }
+
+    fn verdict_on_failure(&self, test: &FailedTest<'_>) -> Verdict {
+        let (fatal, blamed, first) = (test.fatal, test.blamed, test.requests[0]);
+        let Some(mut rule) = self.rule(test) else {
             return Verdict::Survived;
         };
-        let mut error = summary(&failure);
-        if matches!(refined, Rule::GivesUp | Rule::NoFailover)
+        let mut error = error_text::summary(&test.error);
+        if matches!(rule, Rule::GivesUp | Rule::NoFailover)
             && let Some(left) = self.unfinished_change(fatal)
         {
-            (refined, error) = (Rule::Damage, format!("{left}: {error}"));
+            (rule, error) = (Rule::Damage, format!("{left}: {error}"));
         }
-        let in_fixture = failure.phase != Phase::Body
-            || (self.suite.is_in_fixture(requests[0]) && rule != Rule::Expiry);
-        let mut problem = self.problem(refined, blamed, fatal, in_fixture, error);
-        problem.released_id = self.released_id(rule, blamed, fatal, in_fixture);
-        problem.is_silent |= named.is_none() && category(&failure) == Some(Category::Assertion);
-        let polls_under_fault = requests
-            .last()
-            .is_some_and(|it| !it.faults.is_empty() && !std::ptr::eq(*it, requests[0]));
-        let retries_forever = (unhandled.is_some() || polls_under_fault)
-            && self.run.was_stopped_in(&self.faults[0].test);
-        let has_reported = refined == Rule::GivesUp && failure.returned.is_some();
-        problem.is_direct = (named.is_some() || retries_forever || has_reported)
+        let in_fixture = test.error.phase != Phase::Body
+            || self.suite.is_in_fixture(first) && self.fault_kinds[blamed] != Kind::Deadlines;
+        if let OnFailure::Outage | OnFailure::Unusable(_) = self.properties(blamed).on_failure
+            && let Some(fallback) = self.rejected_fallback(fatal).filter(|_| rule.is_warning())
+        {
+            let problem = self.problem(Rule::ErrorHandling, blamed, fallback, in_fixture, error);
+            return Verdict::Problem(Box::new(problem));
+        }
+        let mut problem = self.problem(rule, blamed, fatal, in_fixture, error);
+        if !in_fixture {
+            problem.severity = self.severity(test, rule).unwrap_or(problem.severity);
+        }
+        problem.rests_on_text = rule == Rule::ErrorHandling
+            && fatal.end().is_refused()
+            && error_text::blames_data(&test.error);
+        problem.hides_cause =
+            rule == Rule::GivesUp && !test.is_named && test.category == Some(Category::Error);
+        let trigger = self.trigger_request(blamed);
+        problem.released_id =
+            self.released_id(self.released_rule(test, rule), trigger, fatal, in_fixture);
+        problem.is_silent |= !test.is_named && test.category == Some(Category::Assertion);
+        let polls_under_fault = test.requests.len() > 1 && !test.last().faults.is_empty();
+        let retries_forever = test.was_stopped && (test.has_unhandled_error || polls_under_fault);
+        let has_reported = rule == Rule::GivesUp && test.error.returned.is_some();
+        problem.is_direct = (test.is_named || retries_forever || has_reported)
             && (!fatal.faults.is_empty() || !self.suite.expects_error_of(fatal));
-        let noticing = self.run.trace.requests[..=position]
+        let between = self.run.trace.requests[..=fatal.index]
             .iter()
-            .enumerate()
-            .filter(|(index, it)| {
-                Some(*index) != self.trigger(blamed)
-                    && it.region == fatal.region
-                    && it.faults.contains(&(self.offset + blamed))
-            });
-        problem.noticed = noticing.count();
+            .skip(trigger.index + 1);
+        problem.noticed = between
+            .filter(|it| it.region == fatal.region && self.notices(it, blamed))
+            .count();
         Verdict::Problem(Box::new(problem))
     }
 
-    /// `began` are the faults that did, and `requests` those of the test since the first one.
-    fn verdict_without_failure(&self, began: &[usize], requests: &[&TracedRequest]) -> Verdict {
-        let record = self.faults[0]
+    /// `last` is the last fault that began.
+    fn verdict_without_failure(&self, last: usize, requests: &[&TracedRequest]) -> Verdict {
+        let (fault, trigger) = (&self.faults[last], self.trigger_request(last));
+        let record = fault
             .test
             .as_ref()
             .and_then(|it| self.run.trace.tests.get(it));
         if record.is_some_and(|it| it.outcome == Some(TestOutcome::Skipped)) {
             return Verdict::TestSkipped;
         }
-        let last = began[began.len() - 1];
-        let harm = began
-            .iter()
-            .find_map(|it| self.unnoticed_harm(*it, requests));
+        let harm = self
+            .began()
+            .find_map(|it| self.unnoticed_harm(it.1, requests));
         let damage = self.silent_damage(last);
         // Of equal ones, the last counts.
         if let Some(problem) = damage.into_iter().chain(harm).max_by_key(|it| it.severity) {
             return Verdict::Problem(Box::new(problem));
         }
-        let (fault, trigger) = (&self.faults[last], self.trigger_request(last));
-        let mut later = requests
-            .iter()
-            .filter(|it| !std::ptr::eq(**it, trigger) && it.shares_faults_with(trigger))
+        let others = requests.iter().filter(|it| it.index != trigger.index);
+        let mut later = others
+            .filter(|it| it.shares_faults_with(trigger))
             .peekable();
-        if outlasts_retries(fault)
+        let is_unnoticed = later.peek().is_some() && !later.any(|it| self.notices(it, last));
+        if self.properties(last).on_failure == OnFailure::Outage
             && trigger.client.is_sdk
             && !trigger.end().is_injected()
             && trigger.attempts.len() > SDK_ATTEMPTS
         {
             Verdict::Outlasted
-        } else if hides_while_active(fault)
-            && later.peek().is_some()
-            && !later.any(|it| it.faults.contains(&(self.offset + last)))
-        {
+        } else if hides_while_active(fault) && is_unnoticed {
             Verdict::Unnoticed
         } else {
             Verdict::Survived
@@ -199,12 +207,7 @@ impl<'a> Evidence<'a> {
     /// Whether the application neither repeated the request at which the first fault began, nor sent
     /// it elsewhere.
     pub fn swallows_error(&self) -> bool {
-        let since = &self.run.trace.requests[self.trigger(0).unwrap_or_default()..];
-        let requests: Vec<_> = since
-            .iter()
-            .filter(|it| it.scope.test == self.faults[0].test)
-            .collect();
-        last_unhandled(&requests, self.suite)
+        last_unhandled(&self.requests(), self.suite)
             .is_some_and(|it| it.end().is_injected() || it.end().code().is_none())
     }
 
@@ -215,32 +218,15 @@ impl<'a> Evidence<'a> {
 
     /// The last fault of the trial that a request could notice.
     fn fault_of(&self, request: &TracedRequest) -> Option<usize> {
-        let own = request
-            .faults
-            .iter()
-            .filter_map(|it| it.checked_sub(self.offset));
-        own.filter(|it| *it < self.faults.len()).max()
+        (0..self.faults.len()).rfind(|it| self.notices(request, *it))
+    }
+
+    fn notices(&self, request: &TracedRequest, fault: usize) -> bool {
+        request.faults.contains(&(self.offset + fault))
     }
 
     fn trigger_request(&self, fault: usize) -> &'a TracedRequest {
         &self.run.trace.requests[self.trigger(fault).unwrap_or_default()]
-    }
-
-    fn released_id(
-        &self,
-        rule: Rule,
-        blamed: usize,
-        fatal: &TracedRequest,
-        in_fixture: bool,
-    ) -> Option<String> {
-        let id = id::released_id(
-            rule,
-            self.trigger_request(blamed),
-            fatal,
-            in_fixture,
-            self.suite,
-        );
-        id.filter(|_| !self.is_rare)
     }
 
     fn problem(
@@ -267,17 +253,14 @@ impl<'a> Evidence<'a> {
             action.as_deref(),
         ];
         let qualifiers: Vec<_> = qualifiers.into_iter().flatten().collect();
-        let is_warning = in_fixture
-            || is_chosen
-            || self.is_rare
-            || matches!(
-                rule,
-                Rule::GivesUp | Rule::KeyLeftOver | Rule::SlowFailover | Rule::Undecided
-            );
+        let is_warning = in_fixture || is_chosen || self.is_rare || rule.is_warning();
         Problem {
             cause: id::cause(rule, trigger, fatal, &qualifiers),
-            released_id: self.released_id(rule, blamed, fatal, in_fixture),
+            released_id: self.released_id(rule, trigger, fatal, in_fixture),
             is_silent: matches!(rule, Rule::Damage | Rule::MissingMaterial),
+            stackless_ids: self.stackless_ids(rule, [trigger, fatal], &qualifiers),
+            rests_on_text: false,
+            hides_cause: false,
             damage: None,
             severity: if is_warning {
                 Severity::Warning
@@ -294,27 +277,6 @@ impl<'a> Evidence<'a> {
     }
 }
 
-/// Whether a fault fails a request until its client gives up.
-pub fn outlasts_retries(fault: &TestFault) -> bool {
-    match fault.effect {
-        TestEffect::Refuse { attempts, .. } => attempts >= SDK_ATTEMPTS,
-        TestEffect::Outage { .. } | TestEffect::Disconnect | TestEffect::Silence => true,
-        _ => false,
-    }
-}
-
-/// Whether a correct application is slower under a fault.
-fn takes_time(fault: &TestFault) -> bool {
-    !matches!(
-        fault.effect,
-        TestEffect::Lose
-            | TestEffect::OtherClient { .. }
-            | TestEffect::Operator(_)
-            | TestEffect::ShortPages
-            | TestEffect::Expire
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use meridian_harness::trace::TestFailure;
@@ -324,10 +286,10 @@ mod tests {
     use crate::rules::network::outage;
 
     /// The rule, the severity and the line for test `a`, which fails in an outage at its first call.
-    fn judge(calm: &str, faulty: &str, error: &str) -> (Rule, Severity, u32) {
-        let (calm, mut faulty) = (run(trace(calm)), trace(faulty));
-        let suite = Suite::of(&calm.trace);
-        let requests: Vec<_> = calm.trace.requests.iter().collect();
+    fn judge(fault_free: &str, faulty: &str, error: &str) -> (Rule, Severity, u32) {
+        let (fault_free, mut faulty) = (run(trace(fault_free)), trace(faulty));
+        let suite = Suite::of(&fault_free.trace);
+        let requests: Vec<_> = fault_free.trace.requests.iter().collect();
         let faults = [outage(
             "ServiceUnavailable",
             false,
@@ -341,12 +303,13 @@ mod tests {
         }));
         let evidence = Evidence {
             suite: &suite,
-            calm: &calm,
+            fault_free: &fault_free,
             run: &run(faulty),
             kind: Kind::RegionsDown,
             is_rare: false,
             faults: &faults,
             offset: 0,
+            fault_kinds: vec![Kind::RegionsDown],
         };
         let Verdict::Problem(it) = evidence.verdict() else {
             panic!("no problem")
@@ -356,7 +319,7 @@ mod tests {
 
     #[test]
     fn giving_up_is_an_error_only_if_another_region_could_have_served_the_call() {
-        let gives_up = |calm, faulty| judge(calm, faulty, "ServiceUnavailable");
+        let gives_up = |fault_free, faulty| judge(fault_free, faulty, "ServiceUnavailable");
         let single = gives_up("a us Encrypt app:1", "a us Encrypt app:1 refused");
         assert_eq!(single, (Rule::GivesUp, Severity::Warning, 1));
         let faulty = "a us Encrypt app:1 refused replicated";
@@ -372,18 +335,18 @@ mod tests {
 
     #[test]
     fn the_fatal_call_is_not_the_one_that_was_handled() {
-        let (calm, faulty) = (
+        let (fault_free, faulty) = (
             "a us Encrypt app:1",
             "a us Encrypt app:1 refused; a eu Encrypt app:2 missing",
         );
         let chained = "NotFoundException\nrequest-1\nServiceUnavailable\nrequest-0";
         assert_eq!(
-            judge(calm, faulty, chained),
+            judge(fault_free, faulty, chained),
             (Rule::ErrorHandling, Severity::Error, 2)
         );
         let swallowed = "a us Sign app:1 refused; a us Encrypt app:2 refused; a eu Encrypt app:2";
         assert_eq!(
-            judge(calm, swallowed, "AssertionError"),
+            judge(fault_free, swallowed, "AssertionError"),
             (Rule::ErrorHandling, Severity::Error, 1)
         );
     }

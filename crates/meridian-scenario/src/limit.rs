@@ -8,6 +8,8 @@ use meridian_kms::Operation;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::key_version::VERSION_WITH_SHARED_KEYS;
+use crate::scenario::{VERSION, VERSION_WITH_AUDITS};
 use crate::span::Span;
 
 /// An objective that the application must meet, such as `Decrypt succeeded 99.9%`.
@@ -41,9 +43,20 @@ pub enum LimitKind {
     FailsBackWithin(Span),
     /// What a service encrypts during an outage can be decrypted in its key's other regions.
     CiphertextsDecrypt,
+    /// No key that the application has rotated has older material that expires days before the new.
+    NoEarlyExpiry,
 }
 
 impl LimitKind {
+    /// The first version of scenarios without a service that can have it.
+    pub(crate) fn version(&self) -> u32 {
+        match self {
+            LimitKind::NoEarlyExpiry => VERSION_WITH_AUDITS,
+            LimitKind::SucceededAcrossRegions(_) => VERSION_WITH_SHARED_KEYS,
+            _ => VERSION,
+        }
+    }
+
     pub fn needs_service(&self) -> bool {
         matches!(
             self,
@@ -86,15 +99,16 @@ impl FromStr for Limit {
             ["replicas", "can", "decrypt"] if operation.is_none() => {
                 Some(LimitKind::ReplicasCanDecrypt)
             }
+            ["no", "early", "expiry"] if operation.is_none() => Some(LimitKind::NoEarlyExpiry),
             _ => None,
         };
         let what = what.filter(|it| operation.is_none() || !it.needs_service());
         let what = what.ok_or_else(|| {
             let what = "is not a limit; use `[OPERATION] succeeded 99.9%`, `[OPERATION] recovers \
-                        within 5s`, `at most 2 keys left`, `replicas can decrypt` or `[OPERATION] \
-                        succeeded 99% across regions`; for a service, also `probes succeeded 99%`, \
-                        `fails over within 5s`, `fails back within 30s` or `ciphertexts decrypt \
-                        in every region`";
+                        within 5s`, `at most 2 keys left`, `replicas can decrypt`, `no early expiry` \
+                        or `[OPERATION] succeeded 99% across regions`; for a service, also `probes \
+                        succeeded 99%`, `fails over within 5s`, `fails back within 30s` or \
+                        `ciphertexts decrypt in every region`";
             ValueError::new(text, what)
         })?;
         Ok(Limit { operation, what })
@@ -132,6 +146,7 @@ impl fmt::Display for Limit {
             LimitKind::CiphertextsDecrypt => f.write_str("ciphertexts decrypt in every region"),
             LimitKind::KeysLeft(count) => write!(f, "at most {count} keys left"),
             LimitKind::ReplicasCanDecrypt => f.write_str("replicas can decrypt"),
+            LimitKind::NoEarlyExpiry => f.write_str("no early expiry"),
         }
     }
 }
@@ -150,6 +165,7 @@ mod tests {
             "recovers within 1m 30s",
             "at most 2 keys left",
             "replicas can decrypt",
+            "no early expiry",
             "Encrypt succeeded 99% across regions",
             "probes succeeded 99%",
             "fails over within 5s",

@@ -14,7 +14,7 @@ use crate::action::Action;
 use crate::condition::Condition;
 use crate::key_name::KeyName;
 use crate::key_version::{SCENARIO_FIELDS, VERSION_WITH_SHARED_KEYS};
-use crate::scenario::{Scenario, VERSION, VERSION_WITH_TESTS};
+use crate::scenario::{Scenario, VERSION, VERSION_WITH_AUDITS, VERSION_WITH_TESTS};
 use crate::seed::Seed;
 use crate::span::Span;
 use crate::step::Trigger;
@@ -123,10 +123,16 @@ fn too_new_steps(root: &Node, version: u32) -> impl Iterator<Item = Error> {
 /// The mistakes after which no other is worth naming.
 fn check_version_and_size(root: &Node) -> Result<(), Error> {
     if let Some(Ok(version)) = root.get("version").map(Node::read::<u32>)
-        && ![VERSION, VERSION_WITH_TESTS, VERSION_WITH_SHARED_KEYS].contains(&version)
+        && ![
+            VERSION,
+            VERSION_WITH_TESTS,
+            VERSION_WITH_SHARED_KEYS,
+            VERSION_WITH_AUDITS,
+        ]
+        .contains(&version)
     {
         let what = format!(
-            "unsupported version {version}; this release reads version {VERSION}, version {VERSION_WITH_TESTS} and version {VERSION_WITH_SHARED_KEYS}"
+            "unsupported version {version}; this release reads version {VERSION}, version {VERSION_WITH_TESTS}, version {VERSION_WITH_SHARED_KEYS} and version {VERSION_WITH_AUDITS}"
         );
         return Err(root.error_at(&["version"], what));
     }

@@ -19,11 +19,14 @@ pub const VERSION: u32 = 1;
 /// faults of 909de28, whose files say 1.
 pub const VERSION_WITH_TESTS: u32 = 3;
 
+/// The version that adds the checks of what a rotation leaves behind.
+pub(crate) const VERSION_WITH_AUDITS: u32 = 5;
+
 /// A scenario: a timeline of KMS calls, faults and checks that runs against a cluster.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// The format version: 1, 3 or 4. Each adds to the one before.
+    /// The format version: 1, 3, 4 or 5. Each adds to the one before.
     pub version: u32,
     /// The name shown in reports: lowercase letters, digits and hyphens.
     pub name: String,
@@ -96,6 +99,13 @@ impl Scenario {
     /// Does it need to know which test makes each call?
     pub fn names_tests(&self) -> bool {
         !self.tests.is_empty() || !self.test_faults.is_empty()
+    }
+
+    /// Whether it has the limit that is checked on the effects of the application's writes.
+    pub fn audits_expiry(&self) -> bool {
+        self.limits
+            .iter()
+            .any(|it| it.what == crate::LimitKind::NoEarlyExpiry)
     }
 }
 

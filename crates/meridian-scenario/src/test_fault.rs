@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::fault_syntax::{ShortAction, ShortFault};
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
-use crate::scenario::VERSION_WITH_TESTS;
+use crate::scenario::{VERSION_WITH_AUDITS, VERSION_WITH_TESTS};
 use crate::span::Span;
 
 /// A fault that starts at one call of one test. `meridian hunt` writes these for its findings.
@@ -69,9 +69,19 @@ pub enum Item {
     Descriptions,
     Rotations,
     Keys,
+    MaterialsThatExpireEarly,
+    EncryptionsUnderOldMaterial,
 }
 
 impl Item {
+    /// Whether no application means to add one.
+    pub fn is_harmful(self) -> bool {
+        matches!(
+            self,
+            Item::MaterialsThatExpireEarly | Item::EncryptionsUnderOldMaterial
+        )
+    }
+
     /// Such as `policy statements`.
     pub fn words(self) -> String {
         name_of(self).replace('_', " ")
@@ -276,6 +286,14 @@ impl JsonSchema for ClusterFault {
 impl TestFault {
     /// The first version of scenarios that can have it.
     pub fn version(&self) -> u32 {
+        let mut items = self
+            .adds
+            .iter()
+            .chain(&self.removes)
+            .flat_map(BTreeMap::keys);
+        if items.any(|it| it.is_harmful()) {
+            return VERSION_WITH_AUDITS;
+        }
         let has_new_effect = match &self.effect {
             TestEffect::Refuse { .. } => self.lasting.is_some(),
             TestEffect::Outage { attempts, .. } => attempts.is_some(),

@@ -37,11 +37,16 @@ pub fn write_test_faults(scenario: &Scenario) -> String {
     let faults = || scenario.test_faults.iter();
     let version = match faults().map(crate::TestFault::version).max() {
         // In version 3, faults that name no test turn off the newer plugins.
-        Some(_) if faults().all(|it| it.test.is_none()) => {
-            crate::key_version::VERSION_WITH_SHARED_KEYS
+        Some(version) if faults().all(|it| it.test.is_none()) => {
+            version.max(crate::key_version::VERSION_WITH_SHARED_KEYS)
         }
         version => version.unwrap_or(VERSION_WITH_TESTS),
     };
+    let version = scenario
+        .limits
+        .iter()
+        .map(|it| it.what.version())
+        .fold(version, u32::max);
     let mut text =
         format!("version: {version}\nname: {name}\nabout: {about}\ntopology: {topology}\n");
     let limits: Vec<String> = scenario.limits.iter().map(ToString::to_string).collect();

@@ -157,7 +157,7 @@ fn decorated(mut command: Command, path: &str) -> Command {
 }
 
 /// Breaks long lines. A line that fits stays as it is, so tables keep their columns.
-fn wrapped(text: &str) -> String {
+pub fn wrapped(text: &str) -> String {
     let mut lines = Vec::new();
     for mut line in text.lines() {
         while line.len() > WIDTH {

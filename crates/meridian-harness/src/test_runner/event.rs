@@ -22,6 +22,10 @@ pub(crate) enum TestEvent {
         #[serde(flatten)]
         failure: TestFailure,
     },
+    /// A test runner has started that has no plugin, at least in this version.
+    Unsupported {
+        runner: String,
+    },
     Call {
         invocation: String,
         test: Option<String>,
@@ -30,6 +34,10 @@ pub(crate) enum TestEvent {
         client: Option<String>,
         #[serde(default)]
         can_time_out: bool,
+        #[serde(default)]
+        has_new_stack: bool,
+        /// The function that makes it outside any test, for a runner that reports no fixtures.
+        setup: Option<String>,
     },
 }
 

@@ -9,6 +9,7 @@ use anyhow::Context;
 use meridian_scenario::Scenario;
 use tempfile::TempDir;
 
+use super::go_plugin;
 use crate::app::env::AppEnv;
 use crate::app::env_var::env_var;
 use crate::app::launchers::GRADLE_INIT_SCRIPT;
@@ -20,6 +21,19 @@ macro_rules! embed {
 }
 
 const FILES: &[(&str, &str)] = embed![
+    "go/http/attempt.go",
+    "go/http/client.go.sed",
+    "go/http/deadline.go",
+    "go/http/event.go",
+    "go/http/roundtrip.go.sed",
+    "go/http/source.go",
+    "go/http/stack.go",
+    "go/http/timeout.go",
+    "go/retry/backoff.go",
+    "go/retry/middleware.go.sed",
+    "go/toolexec.sh",
+    "go/transport/client.go.sed",
+    "go/transport/read_timeout.go",
     "java/build.sh",
     "java/init.gradle",
     "java/src/CallInterceptor.java",
@@ -52,6 +66,7 @@ const FILES: &[(&str, &str)] = embed![
     "node/node-test.cjs",
     "node/patch.cjs",
     "node/preload.cjs",
+    "node/runners.cjs",
     "node/sdk.cjs",
     "node/selection.cjs",
     "node/settings.cjs",
@@ -90,6 +105,7 @@ const PYTHON_FILES: &[(&str, &str)] = embed![
     "python/meridian_returns.py",
     "python/meridian_stack.py",
     "python/meridian_tox.py",
+    "python/meridian_unsupported.py",
     "python/meridian_values.py",
     "python/sitecustomize.py",
 ];
@@ -104,7 +120,9 @@ pub struct Plugins {
     root: PathBuf,
     /// What `go env -w` has stored, which the variable would replace.
     stored_go_flags: Option<String>,
+    uses_go_plugin: bool,
     is_version_3: bool,
+    is_version_4: bool,
     _directory: TempDir,
 }
 
@@ -126,26 +144,37 @@ impl Plugins {
                 tracing::warn!(%why, "the plugin for JUnit does not compile");
             }
         }
+        let stored_go_flags = stored_go_flags().await;
+        let go_flags = env_var(&["GOFLAGS"]).or_else(|| stored_go_flags.clone());
+        let words = command.iter().map(|it| it.to_string_lossy().into_owned());
+        let mut settings = words.chain(go_flags);
         Ok(Plugins {
             root,
-            stored_go_flags: stored_go_flags().await,
+            stored_go_flags,
+            uses_go_plugin: !settings.any(|it| go_plugin::conflicts_with(&it)),
             is_version_3: false,
+            is_version_4: false,
             _directory: directory,
         })
     }
 
-    /// A finding of version 3 names no test if its runner had no plugin then. Its faults apply only
-    /// while that runner still counts as one test.
+    /// A finding of version 3 or 4 names no test if its runner had no plugin then. Its faults apply
+    /// only while that runner still counts as one test.
     pub(crate) fn for_scenario(mut self, scenario: &Scenario) -> Plugins {
-        self.is_version_3 = scenario.version == 3
-            && scenario.tests.is_empty()
-            && scenario.test_faults.iter().all(|it| it.test.is_none());
+        let names_no_test =
+            scenario.tests.is_empty() && scenario.test_faults.iter().all(|it| it.test.is_none());
+        self.is_version_3 = scenario.version == 3 && names_no_test;
+        self.is_version_4 = scenario.version == 4 && names_no_test;
+        self.uses_go_plugin &= go_plugin::is_needed_by(&scenario.test_faults);
         self
     }
 
     pub(crate) fn add_to(&self, env: &mut AppEnv) {
         if self.is_version_3 {
             env.insert("MERIDIAN_TEST_VERSION_3", "1");
+        }
+        if self.is_version_4 {
+            env.insert("MERIDIAN_TEST_VERSION_4", "1");
         }
         let path = |name: &str| self.root.join(name);
         let text = |name: &str| path(name).to_string_lossy().into_owned();
@@ -164,6 +193,9 @@ impl Plugins {
             env.prepend("GOFLAGS", " ", flags);
         }
         env.prepend("GOFLAGS", " ", &format!("-exec={wrapper} -count=1"));
+        if self.uses_go_plugin {
+            env.prepend("GOFLAGS", " ", &go_plugin::flags(&self.root, FILES));
+        }
         for target in CARGO_TARGETS {
             let architecture = std::env::consts::ARCH.to_uppercase();
             let name = format!("CARGO_TARGET_{architecture}_{target}_RUNNER");

@@ -7,7 +7,7 @@ use meridian_analysis::Case;
 use meridian_scenario::test_fault::Item;
 use meridian_scenario::{Phase, TestFault};
 
-use crate::trace::{Trace, TracedRequest};
+use crate::trace::{Trace, TracedRequest, audit};
 
 /// By the type of item, and by whether it was added. An item that came and went is not counted.
 #[derive(Debug, Default)]
@@ -16,11 +16,13 @@ pub struct Balance(pub BTreeMap<(Item, bool), usize>);
 impl Balance {
     pub fn of<'a>(requests: impl Iterator<Item = &'a TracedRequest>) -> Balance {
         let mut first_and_last = BTreeMap::new();
-        for it in requests.flat_map(|it| &it.effect.items) {
+        let requests: Vec<_> = requests.collect();
+        for it in requests.iter().flat_map(|it| &it.effect.items) {
             let entry = first_and_last.entry((it.item, &it.name));
             entry.or_insert([it.is_added; 2])[1] = it.is_added;
         }
-        let mut balance = Balance::default();
+        let under_old = audit::encryptions_under_old_material(&requests);
+        let mut balance = Balance([((Item::EncryptionsUnderOldMaterial, true), under_old)].into());
         for ((item, _), [first, last]) in first_and_last {
             *balance.0.entry((item, last)).or_default() += usize::from(first == last);
         }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use meridian_node::ArrivingCall;
+use meridian_scenario::Phase;
 
 use crate::test_runner::{Outcome, TestEvent};
 use crate::trace::{Attempt, AttemptEnd, Client, Frame, Scope, TestOutcome, Trace, TracedRequest};
@@ -15,10 +16,19 @@ pub(crate) struct TraceBuilder {
     root: PathBuf,
     /// The tests that are running, each with the time of its start.
     running: HashMap<String, (Scope, Instant)>,
-    /// The test and the stack of each request that a plugin has announced, by invocation ID.
-    announced: HashMap<String, (Option<String>, Vec<Frame>, Client)>,
+    /// By invocation ID.
+    announced: HashMap<String, Announcement>,
     by_invocation: HashMap<String, usize>,
     last_of_test: HashMap<Option<String>, usize>,
+}
+
+/// What a plugin has reported about a request before it arrives.
+#[derive(Default)]
+struct Announcement {
+    test: Option<String>,
+    setup: Option<String>,
+    stack: Vec<Frame>,
+    client: Client,
 }
 
 impl TraceBuilder {
@@ -41,6 +51,9 @@ impl TraceBuilder {
                 self.running.insert(test, (scope, began));
             }
             TestEvent::Pause { test } => self.stop(&test),
+            TestEvent::Unsupported { runner } => {
+                self.trace.unsupported_runners.insert(runner);
+            }
             TestEvent::End {
                 test,
                 outcome,
@@ -64,6 +77,8 @@ impl TraceBuilder {
                 mut stack,
                 client,
                 can_time_out,
+                has_new_stack,
+                setup,
             } => {
                 if !self.by_invocation.contains_key(&invocation) {
                     stack.iter_mut().for_each(|it| normalize(it, &self.root));
@@ -72,8 +87,15 @@ impl TraceBuilder {
                         is_sdk: false,
                         has_plugin: true,
                         can_time_out,
+                        has_new_stack,
                     };
-                    self.announced.insert(invocation, (test, stack, client));
+                    let announcement = Announcement {
+                        test,
+                        setup,
+                        stack,
+                        client,
+                    };
+                    self.announced.insert(invocation, announcement);
                 }
             }
         }
@@ -113,6 +135,7 @@ impl TraceBuilder {
         self.by_invocation.extend(invocation.map(|id| (id, index)));
         self.trace.requests[index].attempts.push(Attempt {
             request_id: call.request_id.clone(),
+            at_ms: 0,
             end: AttemptEnd::NoResponse,
         });
         index
@@ -121,9 +144,18 @@ impl TraceBuilder {
     fn request_of(&mut self, call: &ArrivingCall) -> usize {
         let announced = call.invocation.as_ref();
         let announced = announced.and_then(|id| self.announced.remove(id));
-        let (test, stack, mut client) = announced.unwrap_or_default();
+        let Announcement {
+            test,
+            setup,
+            stack,
+            mut client,
+        } = announced.unwrap_or_default();
         client.is_sdk = call.invocation.is_some() && !call.is_grpc();
-        let scope = self.scope_of(test);
+        let mut scope = self.scope_of(test);
+        // A test may start its own binary again, whose setup then belongs to that test.
+        if scope.test.is_none() && setup.is_some() {
+            (scope.phase, scope.fixture) = (Phase::Setup, setup);
+        }
         // Without an AWS SDK, the application may have its own retry loop: the same call again after
         // an injected error.
         if !client.is_sdk
@@ -139,6 +171,7 @@ impl TraceBuilder {
         let index = self.trace.requests.len();
         self.last_of_test.insert(scope.test.clone(), index);
         self.trace.requests.push(TracedRequest {
+            index,
             scope,
             stack,
             region: call.region.clone(),
@@ -244,6 +277,15 @@ mod tests {
             stack.collect::<Vec<_>>(),
             [("app.py", false), ("tests/util.py", true)]
         );
+    }
+
+    #[test]
+    fn an_unsupported_runner_is_recorded_once() {
+        let builder = &mut TraceBuilder::default();
+        for _worker in 0..2 {
+            event(builder, r#"{"event": "unsupported", "runner": "ava"}"#);
+        }
+        assert_eq!(builder.trace.unsupported_runners, ["ava".into()].into());
     }
 
     #[test]

@@ -30,6 +30,7 @@ impl Report {
             "summary": format!("{verdict}: {extent}"),
             "findings": with(Severity::Error),
             "warnings": with(Severity::Warning),
+            "unconfirmed": self.unconfirmed,
             "notes": self.notes,
             "failing_tests": self.failing_tests,
             "kinds": self.kinds(),
@@ -39,7 +40,7 @@ impl Report {
             "tests": self.tests,
             "runs": self.runs,
             "seconds": self.took.as_secs_f64(),
-            "calm_seconds": self.calm_took.as_secs_f64(),
+            "calm_seconds": self.fault_free_took.as_secs_f64(),
         })
     }
 }

@@ -32,23 +32,27 @@ pub(super) fn unreadable_keys(call: &Call<'_>) -> Vec<Variant> {
         return Vec::new();
     }
     // Only the first key of a loop, so that others are left to go on with.
-    let before = call
+    let before: Vec<_> = call
         .same_call()
-        .take_while(|it| !std::ptr::eq(*it, request));
-    let list = before
-        .filter(|it| lists_keys(it) || is_next_key(it, request))
-        .last();
+        .take_while(|it| it.index != request.index)
+        .collect();
+    let since_last_key = before
+        .iter()
+        .rev()
+        .take_while(|it| !is_next_key(it, request));
+    let lists: Vec<_> = since_last_key.filter(|it| lists_keys(it)).collect();
     let mut in_loop = call.later().take_while(|it| !lists_keys(it));
-    let (Some(list), true) = (
-        list.filter(|it| lists_keys(it)),
-        in_loop.any(|it| is_next_key(request, it)),
-    ) else {
+    if lists.is_empty() || !in_loop.any(|it| is_next_key(request, it)) {
         return Vec::new();
-    };
+    }
+    let is_any_key = !request.by_alias
+        && lists
+            .iter()
+            .any(|it| it.kms_operation() == Some(Operation::ListKeys));
     let variant = |code| Variant::new(code, call.fault(refuse(code, 1)));
     // Aliases are usually filtered down to the application's own, and keys seldom vanish.
     vec![
-        variant(DENIED).rare_if(list.kms_operation() != Some(Operation::ListKeys)),
+        variant(DENIED).rare_if(!is_any_key),
         variant(NOT_FOUND).rare_if(true).secondary(),
     ]
 }
@@ -80,7 +84,7 @@ pub(super) fn quotas(call: &Call<'_>) -> Vec<Variant> {
     let mut same: Vec<_> = same.collect();
     same.dedup_by(|one, other| !is_write(one) && one.key == other.key);
     one_if(
-        same.len() > quota as usize && std::ptr::eq(same[0], request),
+        same.len() > quota as usize && same[0].index == request.index,
         call,
         TestEffect::Quota,
     )

@@ -76,7 +76,7 @@ fn changed_part(write: &TracedRequest) -> Option<Part> {
     }
 }
 
-pub fn late_reads(call: &Call<'_>) -> Vec<Variant> {
+pub fn stale_reads(call: &Call<'_>) -> Vec<Variant> {
     let write = call.request;
     if write.kms_operation().is_none() {
         return late_principals(call);
@@ -145,9 +145,7 @@ pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     if !call.succeeded() {
         return variants;
     }
-    let earlier = call
-        .same_phase()
-        .take_while(|it| !std::ptr::eq(*it, request));
+    let earlier = call.same_phase().take_while(|it| it.index != request.index);
     if let Some(code) = earlier.filter_map(|it| error_if_missed(it, request)).last() {
         variants.push(Variant::new("write", call.fault(refuse(code, 1))).rare_if(true));
     }
@@ -169,7 +167,22 @@ pub(super) fn rare_staleness(call: &Call<'_>) -> Vec<Variant> {
     variants
 }
 
-pub(super) fn slow_regions(call: &Call<'_>) -> Vec<Variant> {
+/// The application's longest pause after a write. It would not notice a shorter lag.
+/// Only whole seconds from two on count, so that the speed of the machine does not.
+fn poll_interval_ms(call: &Call<'_>) -> i64 {
+    let since = call.same_call().filter(|it| it.index >= call.request.index);
+    let times: Vec<i64> = since
+        .flat_map(|it| &it.attempts)
+        .map(|it| it.at_ms)
+        .collect();
+    let pauses = times.windows(2).map(|it| (it[1] - it[0]) / 1_000 * 1_000);
+    pauses
+        .filter(|it| (2_000..=LONG_LAG.ms()).contains(it))
+        .max()
+        .unwrap_or_default()
+}
+
+pub(super) fn replication_lag(call: &Call<'_>) -> Vec<Variant> {
     let write = call.request;
     // A test that checks the result itself expects it to be complete.
     let later = || {
@@ -232,11 +245,12 @@ pub(super) fn slow_regions(call: &Call<'_>) -> Vec<Variant> {
                     to: to.to_string(),
                     both_directions: false,
                 };
+                let lag_ms = SWITCH_LAG_MS + poll_interval_ms(call);
                 slow(
                     "switch",
-                    rotation_ms + 3 * SWITCH_LAG_MS,
+                    rotation_ms + 3 * lag_ms,
                     At::Link(link),
-                    Effect::Delay(by(SWITCH_LAG_MS)),
+                    Effect::Delay(by(lag_ms)),
                 )
             });
             std::iter::once(running).chain(late_replica).collect()

@@ -30,7 +30,7 @@ fn gets_outage(call: &Call<'_>, suite: &Suite) -> bool {
     let request = call.request;
     let mut in_region = call.same_call().filter(|it| it.region == request.region);
     let is_first_of_writes =
-        in_region.next().is_some_and(|it| std::ptr::eq(it, request)) && !in_region.any(reads_a_key);
+        in_region.next().is_some_and(|it| it.index == request.index) && !in_region.any(reads_a_key);
     suite.is_multi_region && (reads_a_key(request) || is_first_of_writes)
 }
 
@@ -55,7 +55,7 @@ pub(super) fn regions_down(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     ]
 }
 
-pub(super) fn lasting_refusals(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
+pub(super) fn persistent_errors(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     let lasting = Some(if call.request.client.is_sdk {
         SDK_RETRY_TIME
     } else {
@@ -77,7 +77,7 @@ pub(super) fn lasting_refusals(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     variants
 }
 
-pub(super) fn lost_answers(call: &Call<'_>) -> Vec<Variant> {
+pub(super) fn lost_responses(call: &Call<'_>) -> Vec<Variant> {
     one_if(
         call.succeeded() && is_write(call.request),
         call,

@@ -6,7 +6,7 @@ use meridian_scenario::TestEffect;
 use meridian_scenario::test_fault::OperatorAction;
 
 use super::{Variant, one_if};
-use crate::suite::{Call, Suite, is_use, is_write};
+use crate::suite::{Call, Suite, is_use, is_write, reads_a_key};
 
 fn other_client(operation: Operation, region: &RegionName) -> TestEffect {
     TestEffect::OtherClient {
@@ -70,10 +70,10 @@ pub(super) fn changes(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     use OperatorAction::{AddReplica, LeavePending, MoveAliases, MovePrimary, RotateImported};
     let request = call.request;
     let Some(facts) = request.key_facts.as_ref().filter(|it| it.is_steady) else {
-        return Vec::new();
+        return manual_rotation(call);
     };
     let on_key = || call.same_call().filter(|it| it.key == request.key);
-    let is_first = on_key().next().is_some_and(|it| std::ptr::eq(it, request));
+    let is_first = on_key().next().is_some_and(|it| it.index == request.index);
     let administers = is_first && on_key().any(|it| !is_use(it));
     let needs_regions = administers
         && !facts.others.is_empty()
@@ -101,6 +101,31 @@ pub(super) fn changes(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
         .rare_if(is_rare)
     };
     actions.into_iter().filter(|it| it.1).map(variant).collect()
+}
+
+/// Moves the alias of a signing, HMAC or other asymmetric key between two of its uses.
+fn manual_rotation(call: &Call<'_>) -> Vec<Variant> {
+    let request = call.request;
+    let on_key = |it: &&TracedRequest| it.key == request.key && reads_a_key(it);
+    let verifies = matches!(
+        request.kms_operation(),
+        Some(Operation::Verify | Operation::VerifyMac)
+    );
+    let is_first = call
+        .same_call()
+        .find(on_key)
+        .is_some_and(|it| it.index == request.index);
+    let is_between = verifies || decrypts(request) || is_first && call.earlier.iter().any(on_key);
+    let has_alias = request.by_alias
+        && request
+            .key_facts
+            .as_ref()
+            .is_some_and(|it| it.rotates_by_alias);
+    one_if(
+        call.succeeded() && has_alias && is_between,
+        call,
+        TestEffect::Operator(OperatorAction::MoveAliases),
+    )
 }
 
 pub(super) fn disabled_keys(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {

@@ -8,19 +8,19 @@ use meridian_scenario::TestEffect;
 
 use super::{OUT_OF_TIME, Search};
 use crate::cause::Rule;
-use crate::fatal_request::{named_in_error, summary};
 use crate::plan::State;
 use crate::rules::THROTTLED;
 use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::Problem;
+use crate::verdict::error_text::{named_in_error, summary};
 
 impl Search<'_> {
     /// Whether a trial has given up at a line that may fill a cache, since no other test reaches it.
     pub(super) fn may_cache_error(&self, trial: &Trial, problem: &Problem) -> bool {
         matches!(problem.cause.rule, Rule::GivesUp | Rule::NoFailover)
             && matches!(&trial.faults()[..], [it] if matches!(&it.effect, TestEffect::Refuse { code, .. } if code == THROTTLED))
-            && self.calm.trace.tests.len() > 1
+            && self.fault_free.trace.tests.len() > 1
             && !problem.fatal.path().is_empty()
             && self.suite.is_only_test_at_line(&problem.fatal)
     }
@@ -80,7 +80,7 @@ impl Search<'_> {
             let test = Some(name.clone());
             let is_own_error = |it: &TracedRequest| it.scope.test == test && it.end().is_injected();
             let failure = run.failure_of(&test)?;
-            let is_repeated = self.calm.has_passed(&test)
+            let is_repeated = self.fault_free.has_passed(&test)
                 && !run.trace.requests.iter().any(is_own_error)
                 && named_in_error(&[trigger], &failure).is_some();
             is_repeated.then(|| {

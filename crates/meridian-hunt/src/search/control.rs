@@ -84,7 +84,12 @@ impl Search<'_> {
             ));
             return Ok(true);
         }
-        let tests = self.calm.trace.tests.keys().map(|it| Some(it.clone()));
+        let tests = self
+            .fault_free
+            .trace
+            .tests
+            .keys()
+            .map(|it| Some(it.clone()));
         let failing: Vec<TestId> = tests
             .filter(|it| it != test && whole.failure_of(it).is_some())
             .collect();
@@ -100,12 +105,16 @@ impl Search<'_> {
         Ok(true)
     }
 
-    /// Names the tests that fail in the calm run, and keeps faults away from them.
+    /// Names the tests that fail in the fault-free run, and keeps faults away from them.
     pub(super) fn leave_out_failing_tests(&self) -> Vec<String> {
-        let failing: Vec<String> = self.calm.failed_tests().cloned().collect();
+        let failing: Vec<String> = self.fault_free.failed_tests().cloned().collect();
         for name in &failing {
             let test = Some(name.clone());
-            let why = self.calm.failure_of(&test).unwrap_or_default().message;
+            let why = self
+                .fault_free
+                .failure_of(&test)
+                .unwrap_or_default()
+                .message;
             self.note(format!(
                 "{name} fails without any fault, and is left out: {why}"
             ));

@@ -1,13 +1,20 @@
 //! Turns a confirmed problem into a finding with its files.
 
-use meridian_harness::trace::AttemptEnd;
+use std::collections::BTreeSet;
+
+use meridian_harness::trace::TracedRequest;
+use meridian_harness::trace::audit::{EARLY_EXPIRY, early_expiries};
 use meridian_scenario::{Limit, LimitKind, TestEffect, TestFault};
 
+use super::control::UNCONFIRMED;
+use super::verify::HALVING_UNFINISHED;
 use super::{Event, Search};
-use crate::cause::{Cause, Rule};
+use crate::advice::advice;
+use crate::cause::{Cause, Rule, place};
 use crate::describe::sentence;
 use crate::finding::{Finding, Location, Severity, request_words};
 use crate::plan::State;
+use crate::report::Unconfirmed;
 use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::{Damage, Problem, missing_material};
@@ -44,6 +51,10 @@ impl Search<'_> {
             finding.kind = Some(candidate.kind);
         }
         finding.sometimes = sometimes;
+        // An error replaces a warning with the same cause.
+        progress
+            .findings
+            .retain(|it| it.id != finding.id || it.severity >= finding.severity);
         if let Some(known) = progress.findings.iter_mut().find(|it| it.id == finding.id) {
             known.add_also(&finding);
             return Ok(());
@@ -64,23 +75,77 @@ impl Search<'_> {
             *if is_added { adds } else { removes } = Some([(item, expected)].into());
         }
         let limit = match problem.cause.rule {
-            Rule::KeyLeftOver if problem.damage.is_none() => Some(LimitKind::KeysLeft(
-                run.application.keys_left.saturating_sub(1),
-            )),
+            Rule::KeyLeftOver if problem.damage.is_none() => {
+                Some(LimitKind::KeysLeft(run.keys_left.saturating_sub(1)))
+            }
             Rule::MissingMaterial => Some(LimitKind::ReplicasCanDecrypt),
+            Rule::ErrorHandling if run.has_passed(trial.test()) => {
+                Some(LimitKind::SucceededAcrossRegions(100.0))
+            }
             _ => None,
         };
+        let operation = problem
+            .fatal
+            .kms_operation()
+            .filter(|_| problem.cause.rule == Rule::ErrorHandling);
+        let limit = limit.map(|what| Limit { operation, what });
         self.publish(finding, tests, faults, limit, &run.output)
     }
 
+    /// Keeps a failure in sight for which the budget had no more runs.
+    pub(super) fn record_if_unconfirmed(&self, trial: &Trial, problem: &Problem) {
+        let mut progress = self.progress.borrow_mut();
+        let mut states = trial
+            .0
+            .iter()
+            .map(|it| progress.plan.candidates[it.candidate].state);
+        if states.any(|it| matches!(it, State::NotTried(UNCONFIRMED | HALVING_UNFINISHED))) {
+            let finding = self.finding(problem, &trial.faults()[problem.blamed..=problem.blamed]);
+            progress.unconfirmed.push(Unconfirmed {
+                call: finding.call(),
+                name: finding.name,
+                test: finding.test,
+                failure: finding.failure,
+            });
+        }
+    }
+
     /// Reports harm that the application does without any fault.
-    pub(super) fn report_calm_harm(&self) -> anyhow::Result<()> {
-        let Some((error, request)) = missing_material(&self.calm) else {
-            return Ok(());
-        };
+    pub(super) fn report_fault_free_harm(&self) -> anyhow::Result<()> {
+        if let Some((error, request)) = missing_material(&self.fault_free) {
+            let cause = Cause::new(Rule::MissingMaterial, &[]);
+            self.report_harm(cause, request, error, LimitKind::ReplicasCanDecrypt)?;
+        }
+        let mut ids = BTreeSet::new();
+        for request in early_expiries(&self.fault_free.trace) {
+            let (file, function) = place(self.suite.frame(request)).unwrap_or_default();
+            let cause = Cause::new(Rule::Expiry, &[file, function]);
+            if ids.insert(cause.id.clone()) {
+                self.report_harm(
+                    cause,
+                    request,
+                    EARLY_EXPIRY.into(),
+                    LimitKind::NoEarlyExpiry,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// `limit` makes the scenario fail.
+    fn report_harm(
+        &self,
+        cause: Cause,
+        request: &TracedRequest,
+        error: String,
+        limit: LimitKind,
+    ) -> anyhow::Result<()> {
         let problem = Problem {
-            cause: Cause::new(Rule::MissingMaterial, &[]),
+            cause,
             released_id: None,
+            stackless_ids: Vec::new(),
+            rests_on_text: false,
+            hides_cause: false,
             is_silent: true,
             damage: None,
             severity: Severity::Error,
@@ -95,16 +160,23 @@ impl Search<'_> {
             name: "no fault at all".into(),
             ..self.finding(&problem, &[])
         };
-        let limit = Some(LimitKind::ReplicasCanDecrypt);
-        self.publish(finding, Vec::new(), Vec::new(), limit, &self.calm.output)
+        self.publish(
+            finding,
+            Vec::new(),
+            Vec::new(),
+            Some(Limit {
+                operation: None,
+                what: limit,
+            }),
+            &self.fault_free.output,
+        )
     }
 
     /// A finding without its files.
     fn finding(&self, problem: &Problem, faults: &[TestFault]) -> Finding {
         let (Cause { rule, id }, scope) = (problem.cause.clone(), &problem.fatal.scope);
-        let accepted = problem
-            .released_id
-            .iter()
+        let aliases = || problem.released_id.iter().chain(&problem.stackless_ids);
+        let accepted = aliases()
             .chain([&id])
             .any(|it| self.options.baseline.accepts(it));
         Finding {
@@ -122,15 +194,13 @@ impl Search<'_> {
                 .map(Location::from)
                 .collect(),
             silent: problem.is_silent,
-            aliases: problem
-                .released_id
-                .iter()
-                .filter(|it| **it != id)
-                .cloned()
-                .collect(),
+            aliases: aliases().filter(|it| **it != id).cloned().collect(),
             request: request_words(&problem.fatal),
             failure: problem.error.chars().take(500).collect(),
-            advice: advice(problem),
+            advice: advice(problem, faults.get(problem.blamed)),
+            rests_on_text: problem.rests_on_text,
+            hides_cause: problem.hides_cause,
+            entry: problem.fatal.path().last().map(Location::from),
             link: rule.link(),
             also: Vec::new(),
             sometimes: false,
@@ -148,33 +218,18 @@ impl Search<'_> {
         mut finding: Finding,
         tests: Vec<String>,
         faults: Vec<TestFault>,
-        limit: Option<LimitKind>,
+        limit: Option<Limit>,
         output: &str,
     ) -> anyhow::Result<()> {
         let mut scenario = self.options.plan.scenario.clone();
         (scenario.name, scenario.about) = (finding.id.clone(), finding.title());
         (scenario.tests, scenario.test_faults) = (tests, faults);
-        scenario.limits.extend(limit.map(|what| Limit {
-            operation: None,
-            what,
-        }));
+        scenario.limits.extend(limit);
         [finding.scenario, finding.output] =
             self.progress.borrow_mut().files.write(&scenario, output)?;
         finding.again = (self.options.again)(&finding.scenario);
         (self.options.on_event)(Event::Finding(&finding));
         self.progress.borrow_mut().findings.push(finding);
         Ok(())
-    }
-}
-
-fn advice(problem: &Problem) -> &'static str {
-    match (problem.cause.rule, problem.fatal.end()) {
-        (Rule::ErrorHandling, AttemptEnd::Failed(_)) => {
-            "The code that runs after the error fails by itself: test the failover or cleanup that sends this request."
-        }
-        (Rule::ErrorHandling, _) if problem.is_silent => {
-            "The error became an ordinary result: check the error code, and pass on what you did not expect."
-        }
-        (rule, _) => rule.advice(),
     }
 }

@@ -15,6 +15,7 @@ use meridian_harness::trace::{
     AttemptEnd, Category, Returned, TestFailure, TestOutcome, TestRecord, Trace, TracedRequest,
 };
 use meridian_harness::write_effect::WriteEffect;
+use meridian_scenario::planned_fault::SDK_ATTEMPTS;
 use meridian_scenario::{TestEffect, TestFault};
 
 use super::{Options, search};
@@ -23,7 +24,6 @@ use crate::fixture::{region, trace};
 use crate::kind::Kind;
 use crate::report::Report;
 use crate::runner::{Run, RunExecutor, RunRequest};
-use crate::verdict::outlasts_retries;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Reaction {
@@ -56,12 +56,12 @@ pub enum Reaction {
 pub struct Situation<'a> {
     pub test: &'a str,
     pub faults: Vec<&'a TestFault>,
-    /// The calm run has the number 1.
+    /// The fault-free run has the number 1.
     pub run: u64,
 }
 
 pub struct Scripted<'a> {
-    pub calm: Trace,
+    pub fault_free: Trace,
     pub script: &'a dyn Fn(&Situation<'_>) -> Reaction,
     pub lost_plugin: Option<&'static str>,
     /// Each run takes one second.
@@ -69,9 +69,9 @@ pub struct Scripted<'a> {
 }
 
 impl<'a> Scripted<'a> {
-    pub fn new(calm: &str, script: &'a dyn Fn(&Situation<'_>) -> Reaction) -> Scripted<'a> {
+    pub fn new(fault_free: &str, script: &'a dyn Fn(&Situation<'_>) -> Reaction) -> Scripted<'a> {
         Scripted {
-            calm: trace(calm),
+            fault_free: trace(fault_free),
             script,
             lost_plugin: None,
             runs: Cell::new(0),
@@ -113,7 +113,7 @@ impl<'a> Scripted<'a> {
             run: self.runs.get(),
         };
         let reaction = (self.script)(&situation);
-        let requests = self.calm.requests.iter().rev();
+        let requests = self.fault_free.requests.iter().rev();
         let mut pending: Vec<_> = requests
             .filter(|it| it.scope.test.as_deref() == Some(test))
             .cloned()
@@ -141,6 +141,7 @@ impl<'a> Scripted<'a> {
                 }
             }
             request.faults.clone_from(&active);
+            request.index = trace.requests.len();
             trace.requests.push(request);
         }
         let failed = |message: &str, category, returned| {
@@ -173,7 +174,7 @@ impl<'a> Scripted<'a> {
             test.to_owned(),
             TestRecord {
                 outcome: outcome.filter(|_| reaction != Reaction::Polls),
-                ..self.calm.tests[test].clone()
+                ..self.fault_free.tests[test].clone()
             },
         );
         reaction
@@ -207,7 +208,10 @@ fn apply(
             request.attempts.resize(20, request.attempts[0].clone());
             return None;
         }
-        Reaction::Handles if !outlasts_retries(fault) => return None,
+        Reaction::Handles if matches!(fault.effect, TestEffect::Refuse { attempts, .. } if attempts < SDK_ATTEMPTS) =>
+        {
+            return None;
+        }
         Reaction::Handles => pending.push(TracedRequest {
             region: region("eu"),
             ..request.clone()
@@ -236,7 +240,7 @@ impl RunExecutor for Scripted<'_> {
         run.trace.triggers = vec![None; request.faults.len()];
         let mut has_failed = false;
         for test in self
-            .calm
+            .fault_free
             .tests
             .keys()
             .filter(|it| request.tests.is_empty() || request.tests.contains(it))

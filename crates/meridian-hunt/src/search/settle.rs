@@ -1,13 +1,16 @@
 //! Updates the plan after a trial: what is done, what another test has to try, and what follows.
 
+use meridian_harness::trace::{AttemptEnd, TracedRequest};
+
 use super::Search;
 use crate::cause::Rule;
 use crate::finding::Severity;
-use crate::kind::Kind;
+use crate::kind::{Kind, OnFailure};
 use crate::plan::State;
 use crate::rules::lag::extend;
+use crate::runner::Run;
 use crate::schedule::Trial;
-use crate::verdict::{Evidence, Problem, Verdict, outlasts_retries};
+use crate::verdict::{Evidence, Problem, Verdict};
 
 /// How many more tests get a fault whose error or timeout the application swallowed.
 const SWALLOWED_RETRIES: usize = 5;
@@ -20,6 +23,33 @@ const TEST_TIMEOUT: &str = "the test's own timeout is shorter than the fault";
 const SKIPPED: &str = "the test was skipped under the fault";
 const OUTLASTED: &str = "the SDK retries for longer than the fault can last";
 const UNNOTICED: &str = "the fault did not reach the application";
+
+/// Whether the application met a lasting refusal only by repeating the request until it succeeded.
+/// What a retry does to the results of other tests is left to `refused-calls`.
+fn only_retries(evidence: &Evidence<'_>) -> bool {
+    let requests = evidence.requests();
+    let is_retry = |it: &&&TracedRequest| it.is_like(requests[0]) && it.stack == requests[0].stack;
+    evidence.kind.properties().on_failure == OnFailure::Outage
+        && requests.first().is_some_and(|it| !it.path().is_empty())
+        && requests
+            .iter()
+            .take_while(is_retry)
+            .any(|it| *it.end() == AttemptEnd::Succeeded)
+        && successes(evidence.run, requests[0]) == successes(evidence.fault_free, requests[0])
+}
+
+/// How often a line succeeded in a test. A loop that skips a failed item looks like a retry, but
+/// succeeds less often.
+fn successes(run: &Run, like: &TracedRequest) -> usize {
+    let at_line = run
+        .trace
+        .requests
+        .iter()
+        .filter(|it| it.scope == like.scope && it.stack == like.stack);
+    at_line
+        .filter(|it| *it.end() == AttemptEnd::Succeeded)
+        .count()
+}
 
 impl Search<'_> {
     /// Records a verdict that is not a problem.
@@ -51,6 +81,12 @@ impl Search<'_> {
             return;
         }
         self.plan_follow_ups(trial, evidence, None);
+        if only_retries(evidence) {
+            self.progress
+                .borrow_mut()
+                .plan
+                .drop_same_path(trial.0[0].candidate);
+        }
         let mut first = 0;
         for member in &trial.0 {
             let began =
@@ -74,7 +110,11 @@ impl Search<'_> {
             .iter_mut()
             .filter(|it| it.state == State::Waiting && it.client == client)
         {
-            if it.placements[0].faults.iter().any(outlasts_retries) {
+            if it
+                .fault_kinds
+                .iter()
+                .any(|it| it.properties().on_failure == OnFailure::Outage)
+            {
                 it.state = State::NotTried(OUTLASTED);
             }
         }
@@ -90,7 +130,9 @@ impl Search<'_> {
         {
             true => State::Waiting,
             false if has_watched_keys => State::Survived,
-            false if candidate.is_rare || !candidate.kind.follows().is_empty() => State::Dropped,
+            false if candidate.is_rare || !candidate.kind.properties().follows.is_empty() => {
+                State::Dropped
+            }
             false => State::NotTried(UNNOTICED),
         };
     }
@@ -101,7 +143,7 @@ impl Search<'_> {
         let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
         let retries = matches!(
             candidate.kind,
-            Kind::LastingRefusals | Kind::SlowCalls | Kind::HungCalls
+            Kind::PersistentErrors | Kind::SlowCalls | Kind::HungCalls
         ) && candidate.swallowed < SWALLOWED_RETRIES
             && evidence.swallows_error()
             && candidate.avoid(trial.test());
@@ -121,11 +163,7 @@ impl Search<'_> {
     ) {
         let plan = &mut self.progress.borrow_mut().plan;
         let kind = plan.candidates[trial.0[0].candidate].kind;
-        let is_trigger = |it: &Problem| {
-            evidence.trigger(0).is_some_and(|index| {
-                evidence.run.trace.requests[index].attempts == it.fatal.attempts
-            })
-        };
+        let is_trigger = |it: &Problem| evidence.trigger(0) == Some(it.fatal.index);
         let is_waiting = problem.is_some_and(|it| it.cause.rule == Rule::Undecided)
             && evidence.run.was_stopped_in(trial.test());
         if is_waiting
@@ -138,7 +176,7 @@ impl Search<'_> {
         if is_error
             || is_waiting
             || evidence.is_rare
-            || !Kind::SecondFaults.follows().contains(&kind)
+            || !Kind::CombinedFaults.properties().follows.contains(&kind)
         {
             return;
         }
@@ -160,11 +198,11 @@ impl Search<'_> {
             if candidate.misses <= OTHER_TESTS_AFTER_MISS && candidate.avoid(trial.test()) {
                 continue;
             }
-            if !candidate.kind.follows().is_empty() {
+            if !candidate.kind.properties().follows.is_empty() {
                 candidate.state = State::Dropped;
             } else if was_alone && trial.0.len() == 1 {
                 // A loop over the keys of earlier tests is shorter without them.
-                let has_others = trial.test().is_some() && self.calm.trace.tests.len() > 1;
+                let has_others = trial.test().is_some() && self.fault_free.trace.tests.len() > 1;
                 if !(has_others && progress.need_whole_suite.insert(trial.test().clone())) {
                     candidate.state = State::NotTried(NOT_REACHED);
                 }

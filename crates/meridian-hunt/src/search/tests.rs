@@ -12,6 +12,7 @@ use super::scripted::Reaction::{
 use super::scripted::{Scripted, Situation};
 use crate::finding::Severity;
 use crate::kind::Kind;
+use crate::plan::State;
 use crate::report::{Report, Status};
 use crate::suite::hash;
 
@@ -34,8 +35,8 @@ fn when(
     }
 }
 
-fn hunt(kind: Kind, calm: &str, reaction: Reaction) -> Report {
-    Scripted::new(calm, &when(|_| true, reaction)).hunt(&[kind])
+fn hunt(kind: Kind, fault_free: &str, reaction: Reaction) -> Report {
+    Scripted::new(fault_free, &when(|_| true, reaction)).hunt(&[kind])
 }
 
 /// The rules of the findings, with `?` after a warning.
@@ -65,17 +66,17 @@ fn ids(report: &Report) -> BTreeSet<String> {
 fn every_kind_finds_its_mistake_and_nothing_after_the_repair() {
     let many_keys = ["a us CreateKey app:1"; 20].join(";");
     for kind in Kind::ALL {
-        let (calm, reaction, expected) = match kind {
+        let (fault_free, reaction, expected) = match kind {
             Kind::RegionsDown | Kind::DisabledKeys => (REPLICATED, Raises, "no-failover"),
-            Kind::EndingOutages | Kind::SecondFaults => (REPLICATED, WRONG, "error-handling"),
-            Kind::LastingRefusals => (ENCRYPT, WRONG, "error-handling"),
-            Kind::LateReads => (NEW_ALIAS, WRONG, "stale-read"),
-            Kind::SlowRegions => (
+            Kind::Recovery | Kind::CombinedFaults => (REPLICATED, WRONG, "error-handling"),
+            Kind::PersistentErrors => (ENCRYPT, WRONG, "error-handling"),
+            Kind::StaleRead => (NEW_ALIAS, WRONG, "stale-read"),
+            Kind::ReplicationLag => (
                 "a us ImportKeyMaterial app:1 replicated; a eu DescribeKey app:2",
                 WRONG,
                 "replication-lag",
             ),
-            Kind::LostAnswers => (NEW_ALIAS, Raises, "not-idempotent"),
+            Kind::LostResponse => (NEW_ALIAS, Raises, "not-idempotent"),
             Kind::RefusedCalls => (ENCRYPT, Raises, "no-retries"),
             Kind::SlowCalls | Kind::HungCalls => (ENCRYPT, Raises, "timeout"),
             Kind::Rotations => ("a us Decrypt app:1 replicated imported", WRONG, "rotation"),
@@ -108,11 +109,11 @@ fn every_kind_finds_its_mistake_and_nothing_after_the_repair() {
             ),
         };
         let is_fatal = |it: &TestFault| match kind {
-            Kind::EndingOutages => matches!(it.effect, TestEffect::Outage { brief: true, .. }),
-            Kind::SecondFaults => it.region == "eu-test-1",
+            Kind::Recovery => matches!(it.effect, TestEffect::Outage { brief: true, .. }),
+            Kind::CombinedFaults => it.region == "eu-test-1",
             _ => true,
         };
-        let broken = Scripted::new(calm, &when(is_fatal, reaction)).hunt(&[kind]);
+        let broken = Scripted::new(fault_free, &when(is_fatal, reaction)).hunt(&[kind]);
         assert_eq!(
             (
                 found(&broken).as_str(),
@@ -120,7 +121,7 @@ fn every_kind_finds_its_mistake_and_nothing_after_the_repair() {
             ),
             (expected, Some(kind))
         );
-        let repaired = hunt(kind, calm, Handles);
+        let repaired = hunt(kind, fault_free, Handles);
         assert_eq!(
             (found(&repaired).as_str(), repaired.status()),
             ("", Status::Survived),
@@ -143,7 +144,7 @@ fn an_outage_is_also_a_closed_connection_and_silence() {
 #[test]
 fn a_failure_is_judged_by_what_the_application_returned() {
     let question = "a us DescribeKey app:1 missing";
-    for (calm, returned, expected) in [
+    for (fault_free, returned, expected) in [
         (ENCRYPT, Returned::Failure, "gives-up?"),
         (ENCRYPT, Returned::Raised, "gives-up?"),
         (REPLICATED, Returned::Failure, "no-failover"),
@@ -154,9 +155,9 @@ fn a_failure_is_judged_by_what_the_application_returned() {
         (question, Returned::Raised, "gives-up?"),
     ] {
         assert_eq!(
-            found(&hunt(Kind::LastingRefusals, calm, Returns(returned))),
+            found(&hunt(Kind::PersistentErrors, fault_free, Returns(returned))),
             expected,
-            "{calm} {returned:?}"
+            "{fault_free} {returned:?}"
         );
     }
 }
@@ -164,7 +165,7 @@ fn a_failure_is_judged_by_what_the_application_returned() {
 #[test]
 fn damage_is_found_whether_the_test_passes_or_gives_up() {
     let grant = "a us CreateGrant app:1; a us Encrypt app:2; a us RevokeGrant app:3";
-    for (calm, refused, reaction, expected) in [
+    for (fault_free, refused, reaction, expected) in [
         (grant, "RevokeGrant", Swallows, "lasting-damage"),
         (grant, "Encrypt", Raises, "lasting-damage"),
         (grant, "RevokeGrant", Raises, "gives-up?"),
@@ -178,15 +179,15 @@ fn damage_is_found_whether_the_test_passes_or_gives_up() {
         ),
     ] {
         let script = when(|it| it.operation == refused, reaction);
-        let report = Scripted::new(calm, &script).hunt(&[Kind::LastingRefusals]);
-        assert_eq!(found(&report), expected, "{calm}: {refused}");
+        let report = Scripted::new(fault_free, &script).hunt(&[Kind::PersistentErrors]);
+        assert_eq!(found(&report), expected, "{fault_free}: {refused}");
     }
 }
 
 #[test]
 fn two_callers_of_one_line_have_two_ids_and_share_the_released_one() {
-    let calm = "a us CreateAlias app:1<app:2; b us CreateAlias app:1<app:3";
-    let [one, other] = &hunt(Kind::LostAnswers, calm, Raises).findings[..] else {
+    let fault_free = "a us CreateAlias app:1<app:2; b us CreateAlias app:1<app:3";
+    let [one, other] = &hunt(Kind::LostResponse, fault_free, Raises).findings[..] else {
         panic!("two findings")
     };
     assert_ne!(one.id, other.id);
@@ -200,8 +201,8 @@ fn silent_errors_come_first_and_giving_up_last() {
         (_, "c") => WRONG,
         _ => Raises,
     };
-    let calm = "a us Sign app:1; b us Encrypt app:2 replicated; c us Decrypt app:3";
-    let report = Scripted::new(calm, &script).hunt(&[Kind::LastingRefusals]);
+    let fault_free = "a us Sign app:1; b us Encrypt app:2 replicated; c us Decrypt app:3";
+    let report = Scripted::new(fault_free, &script).hunt(&[Kind::PersistentErrors]);
     assert_eq!(found(&report), "error-handling no-failover gives-up?");
 }
 
@@ -239,7 +240,7 @@ fn complete_hunts_agree_and_include_the_findings_of_each_test_alone() {
         };
         let mut suite = Scripted::new(&tests.join(";"), &script);
         let all = ids(&suite.hunt(&[]));
-        for (name, record) in &mut suite.calm.tests {
+        for (name, record) in &mut suite.fault_free.tests {
             record.duration = Duration::from_secs(draw(name, 30) as u64);
         }
         assert_eq!(ids(&suite.hunt_within(&[], 10_000, 3)), all, "seed {seed}");
@@ -254,22 +255,22 @@ fn complete_hunts_agree_and_include_the_findings_of_each_test_alone() {
 
 #[test]
 fn nothing_survives_that_was_not_tested() {
-    for (kind, calm, reaction, reason) in [
+    for (kind, fault_free, reaction, reason) in [
         (Kind::RefusedCalls, ENCRYPT, SkipsTest, "was skipped"),
         (
-            Kind::LastingRefusals,
+            Kind::PersistentErrors,
             ENCRYPT,
             Outlasts,
             "the SDK retries for longer",
         ),
         (
-            Kind::LateReads,
+            Kind::StaleRead,
             NEW_ALIAS,
             Sleeps,
             "did not reach the application",
         ),
     ] {
-        let report = hunt(kind, calm, reaction);
+        let report = hunt(kind, fault_free, reaction);
         assert_eq!(report.status(), Status::Incomplete);
         assert!(
             report.summary().1.contains(reason),
@@ -277,7 +278,7 @@ fn nothing_survives_that_was_not_tested() {
             report.summary()
         );
     }
-    assert_eq!(hunt(Kind::LastingRefusals, ENCRYPT, Outlasts).runs, 2);
+    assert_eq!(hunt(Kind::PersistentErrors, ENCRYPT, Outlasts).runs, 2);
     assert_eq!(
         hunt(Kind::RefusedCalls, ENCRYPT, FailsRunner).status(),
         Status::Failed
@@ -295,7 +296,7 @@ fn a_lag_is_extended_beyond_a_fixed_sleep() {
         Some(_) => WRONG,
     };
     assert_eq!(
-        found(&Scripted::new(NEW_ALIAS, &script).hunt(&[Kind::LateReads])),
+        found(&Scripted::new(NEW_ALIAS, &script).hunt(&[Kind::StaleRead])),
         "stale-read"
     );
 }
@@ -315,7 +316,7 @@ fn a_test_that_fails_without_faults_is_named_and_the_others_are_hunted() {
         (found(&report).as_str(), &report.failing_tests[..]),
         ("no-retries", &["red".to_owned()][..])
     );
-    assert!(report.calm_failed && !report.is_complete());
+    assert!(report.fault_free_failed && !report.is_complete());
 }
 
 #[test]
@@ -339,40 +340,89 @@ fn a_flaky_test_is_no_finding() {
 
 #[test]
 fn a_budget_that_ends_at_any_run_never_hides_a_failure() {
-    let calm: Vec<_> = (1..=8).map(|it| format!("a us Encrypt app:{it}")).collect();
+    let fault_free: Vec<_> = (1..=8).map(|it| format!("a us Encrypt app:{it}")).collect();
     let script = when(
         |it| it.function.as_deref() == Some("app::function_6"),
         WRONG,
     );
-    let suite = Scripted::new(&calm.join(";"), &script);
+    let has_failed = std::cell::Cell::new(false);
+    let script = |it: &Situation<'_>| {
+        let reaction = script(it);
+        has_failed.set(has_failed.get() || reaction == WRONG);
+        reaction
+    };
+    let suite = Scripted::new(&fault_free.join(";"), &script);
     let whole = suite.hunt(&[Kind::SlowCalls]);
     assert_eq!(whole.findings[0].location.as_ref().unwrap().line, 6);
     let mut summaries = String::new();
     for runs in 1..whole.runs as u64 {
+        has_failed.set(false);
         let report = suite.hunt_within(&[Kind::SlowCalls], runs, 1);
         assert!(!report.is_complete(), "{runs}");
         summaries += &report.summary().1;
+        let shown = report.findings.len() + report.unconfirmed.len();
+        assert_eq!(shown, usize::from(has_failed.get()), "{runs}");
+        assert!(report.needed_budget > Some(Duration::from_secs(runs)));
     }
     assert!(summaries.contains("before the cause was isolated"));
 }
 
 #[test]
+fn a_denied_key_is_judged_by_the_list_that_has_every_key() {
+    for (lists, expected) in [
+        (
+            "ListKeys app:1; a us ListAliases app:3",
+            "unreadable-key unreadable-key?",
+        ),
+        ("ListAliases app:3", "unreadable-key?"),
+    ] {
+        let requests =
+            format!("a us {lists}; a us DescribeKey app:2; a us DescribeKey app:2 other-key");
+        assert_eq!(
+            found(&hunt(Kind::UnreadableKeys, &requests, WRONG)),
+            expected
+        );
+    }
+}
+
+#[test]
+fn staleness_that_only_an_assertion_notices_is_a_warning() {
+    for (later, expected) in [
+        ("ListKeys app:2<test:2", "stale-read?"),
+        ("ListKeys app:1<test:1", "stale-read"),
+        (
+            "ListKeys app:2<test:2; a us TagResource app:2<test:2",
+            "stale-read",
+        ),
+        ("Encrypt app:2<test:2", "stale-read"),
+    ] {
+        let requests = format!("a us CreateKey app:1<test:1; a us {later}");
+        assert_eq!(
+            found(&hunt(Kind::StaleRead, &requests, WRONG)),
+            expected,
+            "{later}"
+        );
+    }
+}
+
+#[test]
 fn the_last_key_of_a_loop_is_not_denied_because_of_a_second_loop() {
-    let calm = "a us ListKeys app:1; a us DescribeKey app:2; a us ListKeys app:1; a us DescribeKey app:2 other-key";
+    let fault_free = "a us ListKeys app:1; a us DescribeKey app:2; a us ListKeys app:1; a us DescribeKey app:2 other-key";
     assert_eq!(
-        hunt(Kind::UnreadableKeys, calm, WRONG).status(),
+        hunt(Kind::UnreadableKeys, fault_free, WRONG).status(),
         Status::NothingToTry
     );
 }
 
 #[test]
 fn an_application_that_lays_out_its_own_regions_gets_warnings_for_relying_on_them() {
-    let calm = "a us ReplicateKey app:1 replicated; a us Encrypt app:2 replicated; a eu Decrypt app:3 replicated";
+    let fault_free = "a us ReplicateKey app:1 replicated; a us Encrypt app:2 replicated; a eu Decrypt app:3 replicated";
     for (kind, expected) in [
         (Kind::RegionsDown, "no-failover? gives-up?"),
-        (Kind::OperatorChanges, "operator-change?"),
+        // KMS rejects a request to the old primary.
+        (Kind::OperatorChanges, "operator-change operator-change?"),
     ] {
-        assert_eq!(found(&hunt(kind, calm, Raises)), expected);
+        assert_eq!(found(&hunt(kind, fault_free, Raises)), expected);
     }
 }
 
@@ -388,10 +438,10 @@ fn an_error_that_reaches_a_later_test_is_an_error() {
             _ => Raises,
         };
         let mut suite = Scripted::new("a us GetPublicKey app:1; b us Sign app:2", &script);
-        suite.calm.requests.pop();
-        let report = suite.hunt(&[Kind::LastingRefusals]);
+        suite.fault_free.requests.pop();
+        let report = suite.hunt(&[Kind::PersistentErrors]);
         assert_eq!(found(&report), expected);
-        let cut_short = suite.hunt_within(&[Kind::LastingRefusals], report.runs as u64 - 1, 1);
+        let cut_short = suite.hunt_within(&[Kind::PersistentErrors], report.runs as u64 - 1, 1);
         assert!(report.is_complete() && !cut_short.is_complete());
     }
 }
@@ -399,7 +449,7 @@ fn an_error_that_reaches_a_later_test_is_an_error() {
 #[test]
 fn waiting_is_judged_by_what_the_application_waits_for() {
     let is_outage = |it: &TestFault| matches!(it.effect, TestEffect::Outage { .. });
-    for (calm, reaction, expected) in [
+    for (fault_free, reaction, expected) in [
         (
             "a us CreateKey app:1 replicated",
             Reaction::Polls,
@@ -409,8 +459,9 @@ fn waiting_is_judged_by_what_the_application_waits_for() {
         (REPLICATED, Reaction::Retries, "slow-failover?"),
         ("a us DescribeKey app:1 replicated", Reaction::Retries, ""),
     ] {
-        let report = Scripted::new(calm, &when(is_outage, reaction)).hunt(&[Kind::RegionsDown]);
-        assert_eq!(found(&report), expected, "{calm}");
+        let report =
+            Scripted::new(fault_free, &when(is_outage, reaction)).hunt(&[Kind::RegionsDown]);
+        assert_eq!(found(&report), expected, "{fault_free}");
     }
 }
 
@@ -427,14 +478,14 @@ fn a_write_that_misses_another_and_a_stale_read_after_re_encrypt_are_warnings() 
         "stale-read?"
     );
     let moved = "a us CreateKey app:1; a us ReEncrypt app:2 other-key; a us Decrypt app:3";
-    assert_eq!(found(&hunt(Kind::LateReads, moved, WRONG)), "stale-read?");
+    assert_eq!(found(&hunt(Kind::StaleRead, moved, WRONG)), "stale-read?");
 }
 
 #[test]
 fn waiting_for_expired_material_is_a_missing_failover() {
-    let calm = "a us Encrypt app:1 replicated imported";
+    let fault_free = "a us Encrypt app:1 replicated imported";
     assert_eq!(
-        found(&hunt(Kind::ExpiredMaterial, calm, Reaction::Polls)),
+        found(&hunt(Kind::ExpiredMaterial, fault_free, Reaction::Polls)),
         "no-failover"
     );
 }
@@ -457,10 +508,37 @@ fn a_finding_names_the_same_fault_with_any_number_of_jobs() {
     let script = when(|_| true, Raises);
     for jobs in 1..4 {
         let report = Scripted::new(REPLICATED, &script).hunt_within(
-            &[Kind::RegionsDown, Kind::LastingRefusals],
+            &[Kind::RegionsDown, Kind::PersistentErrors],
             100,
             jobs,
         );
         assert_eq!(report.findings[0].name, "us-test-1 goes down at Encrypt");
     }
+}
+
+#[test]
+fn a_refusal_that_a_path_only_retries_is_not_repeated_for_other_callers() {
+    let dropped = |fault_free, reaction| {
+        let plan = hunt(Kind::PersistentErrors, fault_free, reaction).plan;
+        plan.candidates
+            .iter()
+            .filter(|it| it.state == State::Dropped)
+            .count()
+    };
+    let twice = "a us Encrypt app:1<test:1; a us Sign app:2<test:2; a us Encrypt app:1<test:3";
+    assert_eq!(dropped(twice, Reaction::Retries), 3);
+    assert_eq!(dropped(twice, Handles), 0);
+    let loops = twice
+        .split(';')
+        .flat_map(|it| [it; 2])
+        .collect::<Vec<_>>()
+        .join(";");
+    assert_eq!(dropped(&loops, Swallows), 0);
+}
+
+#[test]
+fn a_closed_connection_that_is_only_retried_is_a_slow_failover() {
+    let script = when(|it| it.effect == TestEffect::Disconnect, Reaction::Retries);
+    let report = Scripted::new(REPLICATED, &script).hunt(&[Kind::RegionsDown]);
+    assert!(report.findings[0].id.starts_with("slow-failover"));
 }

@@ -15,7 +15,7 @@ use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::{Problem, Verdict};
 
-const HALVING_UNFINISHED: &str =
+pub(super) const HALVING_UNFINISHED: &str =
     "its test failed under several faults, and the budget ran out before the cause was isolated";
 const NOT_REPEATED: &str = "its test failed once, and then passed under the same fault";
 
@@ -115,7 +115,7 @@ impl Search<'_> {
                 && it.severity == problem.severity
                 && it.rule != Rule::KeyLeftOver;
             match it.id == problem.cause.id {
-                true => problem.is_direct || is_same_line,
+                true => it.severity >= problem.severity && (problem.is_direct || is_same_line),
                 false => problem.is_direct && is_other_caller,
             }
         })

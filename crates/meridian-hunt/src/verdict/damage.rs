@@ -1,5 +1,7 @@
 //! Compares what a test has left in KMS with what it leaves without faults.
 
+use std::cmp::{Ordering, Reverse};
+
 use meridian_harness::trace::balance::{Balance, words};
 use meridian_harness::trace::{AttemptEnd, Returned, Trace, TracedRequest};
 use meridian_kms::Operation;
@@ -8,7 +10,6 @@ use meridian_scenario::test_fault::Item;
 use super::{Damage, Evidence, Problem};
 use crate::cause::Rule;
 use crate::finding::Severity;
-use crate::kind::Kind;
 
 const ADDED: bool = true;
 const REMOVED: bool = false;
@@ -18,7 +19,7 @@ fn excess(change: (Item, bool)) -> Option<Severity> {
     match change {
         (Item::Grants | Item::DisabledKeys, ADDED) | (_, REMOVED) => Some(Severity::Error),
         (Item::Keys | Item::Rotations, ADDED) => Some(Severity::Warning),
-        (_, ADDED) => None,
+        (item, ADDED) => item.is_harmful().then_some(Severity::Error),
     }
 }
 
@@ -28,17 +29,7 @@ impl Evidence<'_> {
         let trigger = self.trigger_request(fault);
         let test = trigger.scope.test.as_deref();
         let returned = test.and_then(|it| self.run.trace.tests.get(it)?.returned);
-        // After these, correct code has other work to do.
-        let changes_state = matches!(
-            self.kind,
-            Kind::Rotations
-                | Kind::OperatorChanges
-                | Kind::ExpiredMaterial
-                | Kind::DisabledKeys
-                | Kind::UnreadableKeys
-                | Kind::Deadlines
-        );
-        if changes_state
+        if self.properties(fault).changes_state
             || self.suite.is_in_fixture(trigger)
             || matches!(
                 returned,
@@ -47,7 +38,8 @@ impl Evidence<'_> {
         {
             return None;
         }
-        let [expected, actual] = [self.calm, self.run].map(|it| Balance::of_test(&it.trace, test));
+        let [expected, actual] =
+            [self.fault_free, self.run].map(|it| Balance::of_test(&it.trace, test));
         let changes = expected.0.keys().chain(actual.0.keys());
         let differences = changes.filter_map(|&change| {
             let damage = Damage {
@@ -56,14 +48,14 @@ impl Evidence<'_> {
                 actual: actual.count(change),
             };
             let severity = match damage.actual.cmp(&damage.expected) {
-                std::cmp::Ordering::Less => Severity::Error,
-                std::cmp::Ordering::Equal => return None,
-                std::cmp::Ordering::Greater => excess(change)?,
+                Ordering::Less if change.0.is_harmful() && change.1 == ADDED => return None,
+                Ordering::Less => Severity::Error,
+                Ordering::Equal => return None,
+                Ordering::Greater => excess(change)?,
             };
             Some((severity, damage))
         });
-        let (severity, damage) =
-            differences.min_by_key(|it| (std::cmp::Reverse(it.0), it.1.change))?;
+        let (severity, damage) = differences.min_by_key(|it| (Reverse(it.0), it.1.change))?;
         let error = format!(
             "the test passes, but {}: {} instead of {}",
             words(damage.change),
@@ -87,7 +79,7 @@ impl Evidence<'_> {
     /// grant that stays is, and so is something that it has removed and not put back.
     pub(super) fn unfinished_change(&self, fatal: &TracedRequest) -> Option<String> {
         let [expected, actual] =
-            [self.calm, self.run].map(|it| Balance::of(same_call(&it.trace, fatal)));
+            [self.fault_free, self.run].map(|it| Balance::of(same_call(&it.trace, fatal)));
         let tried_to_revoke = same_call(&self.run.trace, fatal).any(|it| {
             matches!(
                 it.kms_operation(),

@@ -2,8 +2,11 @@
 
 use meridian_harness::trace::{AttemptEnd, TracedRequest};
 
+use super::Evidence;
+use super::error_text::{is_assertion, is_crash};
+use super::failed_test::FailedTest;
 use crate::cause::{Cause, Rule, place};
-use crate::suite::Suite;
+use crate::kind::OnFailure;
 
 /// The error that KMS itself gave a request.
 fn own_code(request: &TracedRequest) -> &str {
@@ -52,38 +55,76 @@ fn functions(request: &TracedRequest) -> Vec<&str> {
     places.into_iter().flat_map(<[&str; 2]>::from).collect()
 }
 
-/// Baselines have these, so they must never change. Nothing for a rule that is newer.
-pub(super) fn released_id(
-    rule: Rule,
-    trigger: &TracedRequest,
-    fatal: &TracedRequest,
-    in_fixture: bool,
-    suite: &Suite,
-) -> Option<String> {
-    let place_of = |it| place(suite.frame(it)).filter(|_| !it.is_grpc);
-    let (file, function) = place_of(fatal).unwrap_or_default();
-    let mut parts = match (rule, place_of(trigger)) {
-        (Rule::StaleRead, Some((file, function))) => vec![file, function],
-        (Rule::ReplicationLag | Rule::Rotation, Some((file, function))) => {
-            vec![file, function, &trigger.operation]
+impl Evidence<'_> {
+    pub(super) fn stackless_ids(
+        &self,
+        rule: Rule,
+        requests: [&TracedRequest; 2],
+        qualifiers: &[&str],
+    ) -> Vec<String> {
+        let [trigger, fatal] = requests.map(|it| TracedRequest {
+            stack: Vec::new(),
+            client: Default::default(),
+            ..it.clone()
+        });
+        let ids = [
+            self.released_id(rule, &trigger, &fatal, qualifiers.contains(&"fixture")),
+            Some(cause(rule, &trigger, &fatal, qualifiers).id),
+        ];
+        ids.into_iter()
+            .flatten()
+            .filter(|_| requests[1].client.has_new_stack)
+            .collect()
+    }
+
+    /// What that release made of a failure which has `rule` today. It decides only the released ID.
+    pub(super) fn released_rule(&self, test: &FailedTest<'_>, rule: Rule) -> Rule {
+        let checks_error = test.last().index == test.fatal.index
+            && self.suite.expects_any_error_at(test.fatal)
+            && is_assertion(&test.error)
+            && !is_crash(&test.error);
+        let gives_up = test.fatal.end().is_refused() && (test.passes_error_on || checks_error);
+        match self.properties(test.blamed).on_failure {
+            OnFailure::Outage if gives_up => self.giving_up(test),
+            OnFailure::Unusable(code) if self.passes_on(test, code) => self.giving_up(test),
+            OnFailure::Outage | OnFailure::Unusable(_) => Rule::ErrorHandling,
+            OnFailure::Is(_) | OnFailure::AfterRetry(_) => rule,
         }
-        (Rule::StaleRead | Rule::ReplicationLag | Rule::Rotation, None) => {
-            vec![trigger.operation.as_str()]
-        }
-        (Rule::NoRetries | Rule::Timeout, _) => vec![file],
-        (
-            Rule::NoFailover
-            | Rule::ErrorHandling
-            | Rule::GivesUp
-            | Rule::NotIdempotent
-            | Rule::KeyLeftOver
-            | Rule::MissingMaterial,
-            _,
-        ) => {
-            vec![file, function, &fatal.operation, own_code(fatal)]
-        }
-        _ => return None,
-    };
-    parts.extend(in_fixture.then_some("fixture"));
-    Some(Cause::new(rule, &parts).id)
+    }
+
+    /// Baselines have these, so they must never change. Nothing for a rule that is newer.
+    pub(super) fn released_id(
+        &self,
+        rule: Rule,
+        trigger: &TracedRequest,
+        fatal: &TracedRequest,
+        in_fixture: bool,
+    ) -> Option<String> {
+        let place_of = |it| place(self.suite.frame(it)).filter(|_| !it.is_grpc);
+        let (file, function) = place_of(fatal).unwrap_or_default();
+        let mut parts = match (rule, place_of(trigger)) {
+            (Rule::StaleRead, Some((file, function))) => vec![file, function],
+            (Rule::ReplicationLag | Rule::Rotation, Some((file, function))) => {
+                vec![file, function, &trigger.operation]
+            }
+            (Rule::StaleRead | Rule::ReplicationLag | Rule::Rotation, None) => {
+                vec![trigger.operation.as_str()]
+            }
+            (Rule::NoRetries | Rule::Timeout, _) => vec![file],
+            (
+                Rule::NoFailover
+                | Rule::ErrorHandling
+                | Rule::GivesUp
+                | Rule::NotIdempotent
+                | Rule::KeyLeftOver
+                | Rule::MissingMaterial,
+                _,
+            ) => {
+                vec![file, function, &fatal.operation, own_code(fatal)]
+            }
+            _ => return None,
+        };
+        parts.extend(in_fixture.then_some("fixture"));
+        (!self.is_rare).then(|| Cause::new(rule, &parts).id)
+    }
 }

@@ -4,6 +4,7 @@ use super::{Check, command};
 use crate::action::{Action, Probe};
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::limit::LimitKind;
+use crate::scenario::VERSION_WITH_AUDITS;
 use crate::service::Service;
 use crate::step::Trigger;
 
@@ -20,6 +21,13 @@ impl Check<'_> {
                 self.wrong(&at, format!("`{limit}` requires `service`"));
             } else if matches!(limit.what, LimitKind::SucceededAcrossRegions(_)) {
                 self.needs_version_4(&at, "across regions");
+            } else if limit.what == LimitKind::NoEarlyExpiry
+                && scenario.version < VERSION_WITH_AUDITS
+            {
+                self.wrong(
+                    &at,
+                    format!("`{limit}` needs version {VERSION_WITH_AUDITS}"),
+                );
             }
         }
         for (index, step) in scenario.timeline.iter().enumerate() {

@@ -167,12 +167,13 @@ impl HuntArgs {
             FailOn::Error => Severity::Error,
             FailOn::Warning => Severity::Warning,
         };
-        terminal::show_end(console, &report, &baseline.fixed(&report));
+        let complete = report.needed_budget.map(|it| self.with_budget(it));
+        terminal::show_end(console, &report, &baseline.fixed(&report), complete);
         Console::new(self.output).document(&report.json(fail_on));
         self.write_files(&report, &baseline, fail_on)?;
         Ok(if report.fails_on(fail_on) && !self.update_baseline {
             EXIT_FOUND
-        } else if report.calm_failed {
+        } else if report.fault_free_failed {
             EXIT_FAILING_TESTS
         } else if self.require_complete && !report.is_complete() {
             EXIT_INCOMPLETE
@@ -200,6 +201,13 @@ impl HuntArgs {
             )),
             _ => Ok(Baseline::default()),
         }
+    }
+
+    fn with_budget(&self, budget: Duration) -> String {
+        let mut line = CommandLine::new("meridian hunt");
+        line.option("--budget", [format!("{}m", budget.as_secs() / 60 + 1)]);
+        self.given.add_to::<HuntArgs>(&mut line, &["budget"]);
+        line.finish(&self.command)
     }
 
     /// The line that runs a finding's scenario.

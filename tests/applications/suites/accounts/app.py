@@ -185,3 +185,72 @@ def create_rotating_key():
     send = once_visible if REPAIRED else lambda call: call()
     send(lambda: us.enable_key_rotation(KeyId=key))
     send(lambda: us.get_key_policy(KeyId=key))
+
+
+def encrypt_anywhere(alias, key):
+    errors = []
+    for kms in us, eu:
+        try:
+            return kms.encrypt(KeyId=key if REPAIRED else alias, Plaintext=b"1")
+        except (ClientError, BotoCoreError) as error:
+            errors.append(error)
+    raise errors[0]
+
+
+def encrypt_patiently(alias, key):
+    while True:
+        try:
+            return encrypt_anywhere(alias, key)
+        except (ClientError, BotoCoreError):
+            time.sleep(2)
+
+
+def create_and_rotate():
+    key = us.create_key(Origin="EXTERNAL")["KeyMetadata"]["KeyId"]
+    import_into(us, key, bytes(32), ValidTo=time.time() + 7 * 86_400)
+    request = {"ImportType": "NEW_KEY_MATERIAL", "ValidTo": time.time() + 300 * 86_400}
+    import_into(us, key, bytes([2] * 32), **request)
+    us.rotate_key_on_demand(KeyId=key)
+    if REPAIRED:
+        import_into(us, key, bytes(32), ValidTo=request["ValidTo"])
+
+
+def rotate_and_encrypt(key):
+    def material(kms):
+        return kms.generate_data_key(KeyId=key, NumberOfBytes=16)["KeyMaterialId"]
+
+    old = material(us)
+    us.rotate_key_on_demand(KeyId=key)
+    while material(eu if REPAIRED else us) == old:
+        time.sleep(5)
+    eu.encrypt(KeyId=key, Plaintext=b"1")
+
+
+def mac(alias):
+    return us.generate_mac(KeyId=alias, Message=b"1", MacAlgorithm="HMAC_SHA_256")
+
+
+def verify(alias, made):
+    key = made["KeyId"] if REPAIRED else alias
+    us.verify_mac(KeyId=key, Message=b"1", MacAlgorithm="HMAC_SHA_256", Mac=made["Mac"])
+
+
+def replicate(key):
+    us.replicate_key(KeyId=key, ReplicaRegion=EU)
+
+
+def random_at_any_cost():
+    kms = boto3.client("kms", US, config=Config(retries={"total_max_attempts": 1}))
+    while True:
+        try:
+            return kms.generate_random(NumberOfBytes=8)
+        except (ClientError, BotoCoreError):
+            time.sleep(0.1 if REPAIRED else 0)
+
+
+def salt():
+    try:
+        return us.generate_random(NumberOfBytes=8)
+    except (ClientError, BotoCoreError) as error:
+        cause = error if REPAIRED else None
+    raise RuntimeError("no salt") from cause

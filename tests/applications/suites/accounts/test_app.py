@@ -64,3 +64,42 @@ def test_quota():
 
 def test_new_key():
     app.create_rotating_key()
+
+
+def test_fallback():
+    app.us.create_alias(AliasName="alias/only-here", TargetKeyId=GENERATED)
+    app.encrypt_anywhere("alias/only-here", GENERATED)
+
+
+def test_patient_fallback():
+    app.us.create_alias(AliasName="alias/only-there", TargetKeyId=GENERATED)
+    app.encrypt_patiently("alias/only-there", GENERATED)
+
+
+def test_older_material():
+    app.create_and_rotate()
+
+
+def test_old_ciphertext():
+    app.rotate_and_encrypt(GENERATED)
+
+
+def test_mac():
+    key = app.us.create_key(KeySpec="HMAC_256", KeyUsage="GENERATE_VERIFY_MAC")["KeyMetadata"]
+    app.us.create_alias(AliasName="alias/mac", TargetKeyId=key["KeyId"])
+    made = app.mac("alias/mac")
+    app.verify("alias/mac", made)
+
+
+def test_own_primary():
+    key = app.us.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+    app.replicate(key)
+    app.enable_rotation(key)
+
+
+def test_pause():
+    app.random_at_any_cost()
+
+
+def test_cause():
+    app.salt()

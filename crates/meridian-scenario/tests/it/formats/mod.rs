@@ -35,6 +35,23 @@ fn scenarios_are_read_as_ever() {
 }
 
 #[test]
+fn the_audits_of_a_rotation_are_written_as_version_5_and_need_it() {
+    for audit in [
+        "limits: [no early expiry]\ntests: [a]",
+        "test_faults: [{region: us-east-1, operation: Encrypt, effect: lose, adds: {encryptions_under_old_material: 0}}]",
+    ] {
+        let read = |version| {
+            meridian_scenario::read(&format!(
+                "version: {version}\nname: a\nabout: b\ntopology: {{regions: [us-east-1]}}\n{audit}"
+            ))
+        };
+        let written = meridian_scenario::writing::write_test_faults(&read(5).unwrap());
+        assert!(written.starts_with("version: 5\n"), "{written}");
+        assert!(format!("{:?}", read(4).unwrap_err()).contains("needs version 5"));
+    }
+}
+
+#[test]
 fn test_faults_are_read_as_they_were_written() {
     let scenario = meridian_scenario::read(&text("tests/golden/test_faults_v3.yaml")).unwrap();
     let written = meridian_scenario::writing::write_test_faults(&scenario);

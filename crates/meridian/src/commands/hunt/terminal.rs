@@ -2,13 +2,14 @@
 
 use meridian_hunt::{Event, Finding, Report, Severity, Status};
 
-use crate::activity;
 use crate::console::{Console, bad, bold, counted, dim, good};
+use crate::help::wrapped;
 use crate::table::Table;
+use crate::{activity, span};
 
 pub fn show_event(console: Console, command: &str, event: Event<'_>) {
     match event {
-        Event::CalmRun {
+        Event::FaultFreeRun {
             tests,
             requests,
             took,
@@ -23,6 +24,20 @@ pub fn show_event(console: Console, command: &str, event: Event<'_>) {
                 "fault-free run: `{command}` made {requests}{tests} and took {seconds:.1} s"
             )));
             activity::set("injecting faults");
+        }
+        Event::Planned { faults: 0, .. } => {}
+        Event::Planned {
+            faults,
+            time,
+            useful_jobs,
+        } => {
+            let (faults, time) = (counted(faults, "fault"), span::in_seconds(time));
+            console.say(dim(&format!(
+                "plan: {faults} in about {time}; failures and combined faults add to that"
+            )));
+            if let Some(jobs) = useful_jobs {
+                console.say(dim(&format!("these runs mostly wait: --jobs {jobs} helps, unless your tests share state outside KMS")));
+            }
         }
         Event::Progress { done, planned } => {
             activity::count("injecting faults", done as u64, planned as u64, "tried");
@@ -62,8 +77,9 @@ fn show_finding(console: Console, finding: &Finding) {
     }
 }
 
-/// Shows what was learned after each finding appeared, the table of kinds, and the last line.
-pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
+/// Shows what was learned after each finding appeared, the table of kinds, and the verdict.
+/// `complete` is the command line with a budget that should be enough.
+pub fn show_end(console: Console, report: &Report, fixed: &[&str], complete: Option<String>) {
     let new = || report.findings.iter().filter(|it| !it.accepted);
     for finding in new().filter(|it| !it.is_giving_up() && !it.also.is_empty()) {
         console.say("");
@@ -88,11 +104,26 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
     }
     if let Some(first) = giving_up.first() {
         console.say(format!(
-            "\n{} {} failed cleanly while no region could answer. --output json lists them; see Meridian's {}",
+            "\n{} {} failed cleanly while no region could answer.\n    --output json lists them; see Meridian's {}",
             bold("warning:"),
             counted(giving_up.len(), "call path"),
             first.link
         ));
+    }
+    for it in &report.unconfirmed {
+        console.say(format!(
+            "\n{} failed once if {}",
+            bold("unconfirmed:"),
+            it.name
+        ));
+        let test = it.test.iter().map(|it| ("test: ", it));
+        for (label, text) in [("call: ", &it.call)]
+            .into_iter()
+            .chain(test)
+            .chain([("error:", &it.failure)])
+        {
+            console.say(format!("    {}  {text}", dim(label)));
+        }
     }
     if !fixed.is_empty() {
         console.say(format!(
@@ -127,11 +158,17 @@ pub fn show_end(console: Console, report: &Report, fixed: &[&str]) {
         }
         console.say("");
     }
-    let (verdict, extent) = report.summary();
-    let verdict = match report.status() {
+    let ((verdict, _), extent) = (report.summary(), report.extent());
+    extent[1..]
+        .iter()
+        .for_each(|it| console.say(dim(&wrapped(it))));
+    let styled = match report.status() {
         Status::Survived => good(&verdict),
         Status::Failed if report.fails_on(Severity::Error) => bad(&verdict),
         _ => bold(&verdict),
     };
-    console.say(format!("{verdict}: {extent}"));
+    console.say(wrapped(&format!("{verdict}: {}", extent[0])).replacen(&verdict, &styled, 1));
+    if let Some(line) = complete {
+        console.say(format!("to complete it: {line}"));
+    }
 }

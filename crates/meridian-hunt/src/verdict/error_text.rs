@@ -1,10 +1,8 @@
-//! Finds the request that made a test fail, as opposed to those that the application handled.
+//! All that the verdict reads from the text of a test's error.
 
 use std::cmp::Reverse;
 
 use meridian_harness::trace::{AttemptEnd, Category, TestFailure, TracedRequest};
-
-use crate::suite::Suite;
 
 /// The messages of injected errors, by which an error is recognized that has lost its code.
 const INJECTED_MESSAGES: [&str; 3] = [
@@ -74,26 +72,6 @@ pub fn named_in_error<'a>(
     named.map(|(_, request)| request).or(refused.copied())
 }
 
-/// The last request that failed unexpectedly, and was not repeated with success from the same line.
-pub fn last_unhandled<'a>(
-    requests: &[&'a TracedRequest],
-    suite: &Suite,
-) -> Option<&'a TracedRequest> {
-    let mut recovered: Option<&TracedRequest> = None;
-    for &request in requests.iter().rev() {
-        let repeats = |it: &TracedRequest| {
-            let function = |it| suite.frame(it).map(|frame| frame.function_path());
-            it.operation == request.operation && function(it) == function(request)
-        };
-        if *request.end() == AttemptEnd::Succeeded {
-            recovered = Some(request);
-        } else if !recovered.is_some_and(repeats) && !suite.expects_error_of(request) {
-            return Some(request);
-        }
-    }
-    None
-}
-
 /// Whether a test ended with a programming error, such as one in an error handler.
 pub fn is_crash(failure: &TestFailure) -> bool {
     const CRASHES: [&str; 9] = [
@@ -110,13 +88,31 @@ pub fn is_crash(failure: &TestFailure) -> bool {
     CRASHES.iter().any(|it| failure.message.starts_with(it))
 }
 
+/// Whether the name of the error's type blames the data or the key.
+pub fn blames_data(failure: &TestFailure) -> bool {
+    const WORDS: &str = "NotFound NoSuch NotExist Missing Invalid Corrupt Tamper Forge";
+    let name = failure.message.split(':').next().unwrap_or_default();
+    !name.contains(' ') && WORDS.split(' ').any(|it| name.contains(it))
+}
+
+/// Whether the application has put an error of its own around that of a request.
+pub fn wraps(failure: &TestFailure, request: &TracedRequest) -> bool {
+    request
+        .end()
+        .code()
+        .is_some_and(|it| !failure.message.contains(it))
+}
+
+pub fn is_assertion(failure: &TestFailure) -> bool {
+    failure.message.contains("Assert")
+}
+
 /// What the plugin says, or else what the text suggests.
 pub fn category(failure: &TestFailure) -> Option<Category> {
-    let is_assertion = failure.message.contains("Assert");
     failure
         .category
         .or(is_crash(failure).then_some(Category::Crash))
-        .or(is_assertion.then_some(Category::Assertion))
+        .or(is_assertion(failure).then_some(Category::Assertion))
 }
 
 /// The error in one line. Python's gRPC errors have their status and message on further lines.

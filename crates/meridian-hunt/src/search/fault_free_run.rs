@@ -6,7 +6,7 @@ use meridian_harness::SkipWaits;
 
 use crate::runner::{Run, RunExecutor, RunRequest};
 
-pub(super) struct CalmRun {
+pub(super) struct FaultFreeRun {
     pub run: Run,
     /// For the runs with faults.
     pub skip_waits: SkipWaits,
@@ -19,7 +19,7 @@ pub(super) async fn run(
     executor: &dyn RunExecutor,
     skip_waits: SkipWaits,
     time_limit: Duration,
-) -> anyhow::Result<CalmRun> {
+) -> anyhow::Result<FaultFreeRun> {
     let run_with = |skip_waits| {
         executor.run(RunRequest {
             tests: Vec::new(),
@@ -33,7 +33,7 @@ pub(super) async fn run(
     if run.time.has_plugin && (run.time.skipped_ms > 0 || !run.has_passed(&None)) {
         let real = run_with(SkipWaits::Never).await?;
         if let Some(what) = first_difference(&run, &real) {
-            return Ok(CalmRun {
+            return Ok(FaultFreeRun {
                 run: real,
                 skip_waits: SkipWaits::Never,
                 note: Some(format!(
@@ -42,7 +42,7 @@ pub(super) async fn run(
             });
         }
     }
-    Ok(CalmRun {
+    Ok(FaultFreeRun {
         run,
         skip_waits,
         note: None,

@@ -7,6 +7,7 @@ use meridian_harness::trace::{
 };
 use meridian_harness::write_effect::{ItemChange, WriteEffect};
 use meridian_kms::{KeyId, KeyRef, RegionName};
+use meridian_scenario::Phase;
 use meridian_scenario::test_fault::Item;
 
 use crate::runner::Run;
@@ -19,8 +20,8 @@ pub fn run(trace: Trace) -> Run {
 }
 
 /// Requests separated by `;`. Each has a test, `us` or `eu`, an operation, a stack such as
-/// `app:1<test:2`, and any of the flags `replicated`, `imported`, `other-key`, `refused` (by
-/// fault 0) and `missing`.
+/// `app:1<test:2`, and any of the flags `replicated`, `imported`, `other-key`, `rotating`, `setup`,
+/// `shared`, `go`, `missing`, `invalid`, `unanswered`, and `refused`, `lost` or `affected` (by fault 0).
 pub fn trace(text: &str) -> Trace {
     let mut trace = Trace::default();
     for (index, request) in text.split(';').enumerate() {
@@ -32,6 +33,9 @@ pub fn trace(text: &str) -> Trace {
         let end = match (has("refused"), has("missing")) {
             (true, _) => AttemptEnd::Refused("ServiceUnavailable".into()),
             (_, true) => AttemptEnd::Failed("NotFoundException".into()),
+            _ if has("invalid") => AttemptEnd::Failed("KMSInvalidStateException".into()),
+            _ if has("lost") => AttemptEnd::Lost("DependencyTimeoutException".into()),
+            _ if has("unanswered") => AttemptEnd::NoResponse,
             _ => AttemptEnd::Succeeded,
         };
         let passed = TestRecord {
@@ -43,6 +47,12 @@ pub fn trace(text: &str) -> Trace {
             index,
             scope: Scope {
                 test: Some((*test).into()),
+                phase: if has("setup") {
+                    Phase::Setup
+                } else {
+                    Phase::Body
+                },
+                shared: has("shared"),
                 ..Scope::default()
             },
             is_grpc: false,
@@ -53,6 +63,8 @@ pub fn trace(text: &str) -> Trace {
             client: Client {
                 is_sdk: true,
                 can_time_out: true,
+                name: has("go").then(|| "store".into()),
+                has_new_stack: has("go"),
                 ..Client::default()
             },
             effect: effect(operation),
@@ -68,7 +80,7 @@ pub fn trace(text: &str) -> Trace {
                 can_rotate: !has("imported"),
                 is_steady: true,
                 rotates_by_alias: false,
-                awaits_rotation: false,
+                awaits_rotation: has("rotating"),
                 has_aliases: false,
                 expires_unevenly: false,
             }),
@@ -79,7 +91,12 @@ pub fn trace(text: &str) -> Trace {
                 at_ms: 0,
                 end,
             }],
-            faults: has("refused").then_some(0).into_iter().collect(),
+            faults: ["refused", "lost", "affected"]
+                .into_iter()
+                .any(has)
+                .then_some(0)
+                .into_iter()
+                .collect(),
         });
     }
     trace

@@ -278,6 +278,9 @@ impl<'a> Evidence<'a> {
 }
 
 #[cfg(test)]
+mod cases;
+
+#[cfg(test)]
 mod tests {
     use meridian_harness::trace::TestFailure;
 

@@ -108,6 +108,7 @@ fn effect(operation: &str) -> WriteEffect {
         "CreateAlias" | "DeleteAlias" => (Part::Alias, Item::Aliases),
         "CreateGrant" | "RevokeGrant" => (Part::Grants, Item::Grants),
         "ImportKeyMaterial" => (Part::Materials, Item::KeyMaterials),
+        "RotateKeyOnDemand" => (Part::SharedProperties, Item::Rotations),
         _ => return WriteEffect::default(),
     };
     let is_added = !matches!(operation, "DeleteAlias" | "RevokeGrant");

@@ -10,11 +10,16 @@ use crate::kind::Kind;
 use crate::runner::Run;
 use crate::suite::Suite;
 
-/// The requests of test `a`. `3x` before one repeats it.
+/// The requests of test `a`, unless they end in `other-test`. `3x` before one repeats it.
 fn requests(text: &str) -> Run {
     let requests = text.split("; ").flat_map(|it| {
         let (count, request) = it.split_once("x ").unwrap_or(("1", it));
-        vec![format!("a {request}"); count.parse().unwrap()]
+        let test = if request.ends_with("other-test") {
+            "b"
+        } else {
+            "a"
+        };
+        vec![format!("{test} {request}"); count.parse().unwrap()]
     });
     let mut run = run(trace(&requests.collect::<Vec<_>>().join(";")));
     for request in &mut run.trace.requests {
@@ -42,6 +47,7 @@ fn end_test(run: &mut Run, outcome: &str) {
                 details: error.replace(" / ", "\n"),
                 timed_out: category == "deadline",
                 category: from_value(json!(category)).unwrap(),
+                returned: (category == "false").then_some(Returned::False),
                 ..TestFailure::default()
             }));
         }
@@ -66,7 +72,7 @@ fn words(evidence: &Evidence<'_>) -> String {
         it.damage.is_some(),
         released.unwrap_or_default().0,
         it.cause.id,
-        it.stackless_ids.join(" "),
+        it.stackless_ids.join(","),
         it.error,
     )
 }
@@ -92,7 +98,7 @@ fn each_case_gets_its_verdict() {
             fault_free: &fault_free,
             run: &run,
             kind,
-            is_rare: false,
+            is_rare: heading.get(3) == Some(&"rare"),
             offset: 0,
             fault_kinds: vec![kind],
         });

@@ -16,9 +16,7 @@ use crate::cli::Cli;
 use crate::console::{Console, bold, rendered};
 use crate::failure::advice;
 use crate::shell::shell_line;
-
-/// Of the long help, without clap's indentation.
-const WIDTH: usize = 86;
+use crate::wrap::wrapped;
 
 type Group = (&'static str, &'static [&'static str]);
 
@@ -154,23 +152,6 @@ fn decorated(mut command: Command, path: &str) -> Command {
         let path = format!("{path} {}", it.get_name());
         decorated(it, &path)
     })
-}
-
-/// Breaks long lines. A line that fits stays as it is, so tables keep their columns.
-pub fn wrapped(text: &str) -> String {
-    let mut lines = Vec::new();
-    for mut line in text.lines() {
-        while line.len() > WIDTH {
-            let spaces = line.match_indices(' ').map(|(at, _)| at);
-            let Some(at) = spaces.take_while(|at| *at <= WIDTH).last() else {
-                break;
-            };
-            lines.push(&line[..at]);
-            line = &line[at + 1..];
-        }
-        lines.push(line);
-    }
-    lines.join("\n")
 }
 
 /// Lists the subcommands under headings, which clap cannot do.

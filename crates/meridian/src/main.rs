@@ -32,6 +32,7 @@ mod style;
 mod table;
 mod verdict;
 mod web_console;
+mod wrap;
 
 use std::io::IsTerminal;
 use std::process::ExitCode;

@@ -3,8 +3,8 @@
 use meridian_hunt::{Event, Finding, Report, Severity, Status};
 
 use crate::console::{Console, bad, bold, counted, dim, good};
-use crate::help::wrapped;
 use crate::table::Table;
+use crate::wrap::wrapped;
 use crate::{activity, span};
 
 pub fn show_event(console: Console, command: &str, event: Event<'_>) {

@@ -449,8 +449,13 @@ impl Search<'_> {
                 verdict => self.settle(trial, &evidence, &verdict, was_alone),
             }
         }
-        suspects
-            .sort_by_key(|(_, problem)| std::cmp::Reverse((problem.severity, problem.is_direct)));
+        // Of equal ones, a finding names the fault that was planned first, which is the plainer one.
+        suspects.sort_by_key(|(trial, it)| {
+            (
+                std::cmp::Reverse((it.severity, it.is_direct)),
+                trial.0[0].candidate,
+            )
+        });
         for (trial, problem) in suspects {
             // Which fault a finding names must not depend on which parallel run is faster.
             for other in earlier

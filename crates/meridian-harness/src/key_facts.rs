@@ -4,11 +4,33 @@ use std::sync::Arc;
 
 use meridian_kms::{Key, KeyRef, KeyState, MaterialState, Origin, RegionName, SYMMETRIC_DEFAULT};
 use meridian_node::CallInterceptor;
-
-use crate::trace::KeyFacts;
+use serde::{Deserialize, Serialize};
 
 /// Expiration dates that differ by less than this count as the same.
 const EXPIRY_TOLERANCE_MS: i64 = 2 * 86_400_000;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyFacts {
+    pub primary: RegionName,
+    /// The other regions that have the key.
+    pub others: Vec<RegionName>,
+    /// Those of them in which it is enabled.
+    pub usable_in: Vec<RegionName>,
+    pub is_imported: bool,
+    /// RotateKeyOnDemand needs no import for it.
+    pub can_rotate: bool,
+    /// An enabled, customer managed, symmetric key without a change under way.
+    pub is_steady: bool,
+    /// A customer managed key of another type that is enabled everywhere. Only a new key can rotate it.
+    #[serde(default)]
+    pub rotates_by_alias: bool,
+    /// A rotation has begun, and the request's region does not use the new material yet.
+    #[serde(default)]
+    pub awaits_rotation: bool,
+    pub has_aliases: bool,
+    /// Its key material expires days earlier in one region than in another.
+    pub expires_unevenly: bool,
+}
 
 /// The key in each region that has it, the primary first.
 pub(crate) fn copies(cluster: &CallInterceptor, key: &Key) -> Vec<(RegionName, Arc<Key>)> {

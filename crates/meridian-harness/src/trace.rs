@@ -13,6 +13,7 @@ pub use meridian_node::CallDetails;
 use meridian_scenario::{Phase, TestFault};
 use serde::{Deserialize, Serialize};
 
+pub use crate::key_facts::KeyFacts;
 use crate::write_effect::WriteEffect;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -161,29 +162,6 @@ pub struct Client {
     pub can_time_out: bool,
     /// Releases up to 0.3.0 knew no stack or client name for its requests, and their IDs had neither.
     pub has_new_stack: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyFacts {
-    pub primary: RegionName,
-    /// The other regions that have the key.
-    pub others: Vec<RegionName>,
-    /// Those of them in which it is enabled.
-    pub usable_in: Vec<RegionName>,
-    pub is_imported: bool,
-    /// RotateKeyOnDemand needs no import for it.
-    pub can_rotate: bool,
-    /// An enabled, customer managed, symmetric key without a change under way.
-    pub is_steady: bool,
-    /// A customer managed key of another type that is enabled everywhere. Only a new key can rotate it.
-    #[serde(default)]
-    pub rotates_by_alias: bool,
-    /// A rotation has begun, and the request's region does not use the new material yet.
-    #[serde(default)]
-    pub awaits_rotation: bool,
-    pub has_aliases: bool,
-    /// Its key material expires days earlier in one region than in another.
-    pub expires_unevenly: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

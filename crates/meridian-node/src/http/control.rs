@@ -1,11 +1,10 @@
 //! The control operations over HTTP. `control.proto` has their routes and messages.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
-use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::{HeaderMap, HeaderName, StatusCode, header};
+use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse as _, Response};
 use axum::{Json, Router};
 use futures::{StreamExt as _, stream};
@@ -125,12 +124,9 @@ async fn watch_requests(service: Service, headers: HeaderMap) -> Response {
         return rejection;
     }
     let (retained, later) = request_log::follow(&service).await;
-    let events = stream::iter([retained]).chain(later).map(|batch| {
-        let json = serde_json::to_string(&batch).expect("a batch is JSON");
-        Ok::<String, Infallible>(format!("data: {json}\n\n"))
-    });
-    let content_type = (header::CONTENT_TYPE, "text/event-stream");
-    ([NO_STORE, content_type], Body::from_stream(events)).into_response()
+    let batches = stream::iter([retained]).chain(later);
+    let events = batches.map(|it| Event::default().json_data(it));
+    ([NO_STORE], Sse::new(events)).into_response()
 }
 
 fn parse<T: DeserializeOwned>(body: &str, example: &str) -> Result<T, AdminError> {

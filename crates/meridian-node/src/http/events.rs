@@ -4,13 +4,12 @@
 //!   in `Last-Event-ID`, gets what came after it.
 //! * `GET /events/now`: how everything is, with every change that this process has answered.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri, header};
+use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
 use meridian_proto::control;
@@ -22,9 +21,6 @@ use crate::http::operation::RouterExt as _;
 use crate::monitoring::remote_events::RemoteEvents;
 
 const NOW: &str = "/events/now";
-
-/// How many events are written at once.
-const TOGETHER_MAX: usize = 256;
 
 /// What happens in this process and in others.
 #[derive(Clone)]
@@ -63,22 +59,14 @@ async fn answer(State(events): State<EventStream>, uri: Uri, headers: HeaderMap)
         NOW => all.now(),
         _ => all.after(last.unwrap_or_default()),
     };
-    let pieces = messages.ready_chunks(TOGETHER_MAX);
-    let pieces = pieces.map(|it| Ok::<String, Infallible>(it.into_iter().map(text).collect()));
-    let headers = [
-        (header::CONTENT_TYPE, "text/event-stream"),
-        (header::CACHE_CONTROL, "no-store"),
-    ];
-    (headers, Body::from_stream(pieces)).into_response()
+    let events = Sse::new(messages.map(sse_event));
+    ([(header::CACHE_CONTROL, "no-store")], events).into_response()
 }
 
-fn text(Message { id, event }: Message) -> String {
-    let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
-    match event {
-        Some(event) => {
-            let json = serde_json::to_string(&event).expect("an event is JSON");
-            format!("{id}data: {json}\n\n")
-        }
-        None => ":\n\n".to_owned(),
+fn sse_event(Message { id, event }: Message) -> Result<Event, axum::Error> {
+    match (event, id) {
+        (Some(event), Some(id)) => Event::default().id(id).json_data(event),
+        (Some(event), None) => Event::default().json_data(event),
+        (None, _) => Ok(Event::DEFAULT_KEEP_ALIVE),
     }
 }

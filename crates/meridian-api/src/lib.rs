@@ -34,7 +34,7 @@ pub use auth::authentication::Authentication;
 pub use auth::revocation::STREAM_CHECK_INTERVAL;
 pub use backend::cluster::Cluster;
 pub use backend::health::RegionHealth;
-pub use backend::kms::{AuditContext, KeySetStates, Kms};
+pub use backend::kms::{KeySetStates, Kms};
 pub use backend::last_known_iam::LastKnownIam;
 pub use backend::machine_clock::machine_now_ms;
 pub use backend::outcome_slot::OutcomeSlot;

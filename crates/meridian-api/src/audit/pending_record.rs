@@ -15,7 +15,7 @@ use crate::audit::other_region::OtherRegion;
 use crate::audit::{query_fields, user_identity};
 use crate::auth::authentication::Authentication;
 use crate::auth::sigv4::Credential;
-use crate::backend::kms::{AuditContext, Kms};
+use crate::backend::kms::Kms;
 use crate::backend::machine_clock::machine_now_ms;
 use crate::request::client::ClientAddress;
 
@@ -49,7 +49,10 @@ pub(crate) struct PendingRecord {
     caller: Option<Caller>,
     web_identity: Option<WebIdentityUser>,
     now_ms: Option<i64>,
-    context: AuditContext,
+    /// The ARNs of the keys that the request is about.
+    keys: Vec<String>,
+    /// Whether AWS omits the IDs of this key's material from the record.
+    hides_materials: bool,
     /// The ARN of the alias or the role that the request names.
     named: Option<String>,
     parameters: Value,
@@ -78,7 +81,8 @@ impl AuditLog {
             caller: None,
             web_identity: None,
             now_ms: None,
-            context: AuditContext::default(),
+            keys: Vec::new(),
+            hides_materials: false,
             named: None,
             parameters: Value::Null,
             elements: Value::Null,
@@ -98,7 +102,10 @@ impl PendingRecord {
         request: &Request,
     ) {
         self.now_ms = kms.now_ms();
-        self.context = kms.seen(caller, request);
+        if let Some(state) = kms.state() {
+            self.keys = state.keys_meant(caller, request);
+            self.hides_materials = state.hides_materials(caller, request);
+        }
         self.named = request.named_alias(caller, region);
         self.other_region = OtherRegion::of(request);
         self.caller = Some(caller.clone());
@@ -143,17 +150,17 @@ impl PendingRecord {
     /// Adds the response of KMS.
     pub(crate) fn set_response(&mut self, response: &Response) {
         for key in response.named_keys() {
-            if !self.context.keys.contains(&key) {
-                self.context.keys.push(key);
+            if !self.keys.contains(&key) {
+                self.keys.push(key);
             }
         }
-        if !self.context.hides_materials {
+        if !self.hides_materials {
             self.materials = response.materials_used();
         }
         if response.operation().is_write() {
             self.elements = parse_logged(&response.to_logged_json());
             // AWS logs the key even if the response is empty.
-            if let (Value::Null, Some(key)) = (&self.elements, self.context.keys.first()) {
+            if let (Value::Null, Some(key)) = (&self.elements, self.keys.first()) {
                 self.elements = serde_json::json!({ "keyId": key });
             }
         }
@@ -165,7 +172,7 @@ impl PendingRecord {
 
     /// Writes the record. `outcome` is `ok` or the error code.
     pub(crate) fn write(self, region: &str, operation: &str, outcome: &str) -> io::Result<()> {
-        let keys = self.context.keys.iter();
+        let keys = self.keys.iter();
         let record = AuditedCall {
             request_id: &self.request_id,
             at_ms: self.now_ms.unwrap_or_else(machine_now_ms),

@@ -1,23 +1,16 @@
 //! `Kms`: one region, in this process or another.
 
+use std::sync::Arc;
+
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response, StoreRef};
+use meridian_kms::{Caller, Region, Request, Response};
 use meridian_proto::v1::{KeySetState, WatchKeySetRequest};
 
 use crate::backend::outcome_slot::OutcomeSlot;
 use crate::error::call_error::CallError;
-
-/// What a region adds to the audit record of a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AuditContext {
-    /// The ARNs of the keys that the request is about.
-    pub keys: Vec<String>,
-    /// Whether AWS omits the IDs of this key's material from the record.
-    pub hides_materials: bool,
-}
 
 /// The states of a watched key. The stream ends after an error, or when the key is deleted.
 pub type KeySetStates = BoxStream<'static, Result<KeySetState, CallError>>;
@@ -45,19 +38,9 @@ pub trait Kms: Send + Sync + 'static {
         None
     }
 
-    /// What the region adds to the audit record. Called before the request is executed.
-    fn seen(&self, _caller: &Caller, _request: &Request) -> AuditContext {
-        AuditContext::default()
-    }
-
-    /// The ARN of the key that a request is about, for the request log.
-    fn key_arn(&self, _caller: &Caller, _request: &Request) -> Option<String> {
+    /// The region's applied state, for logs and quotas; none if the region is elsewhere or down.
+    fn state(&self) -> Option<Arc<Region>> {
         None
-    }
-
-    /// The custom key stores whose request quotas a request counts for.
-    fn key_stores(&self, _caller: &Caller, _request: &Request) -> Vec<StoreRef> {
-        Vec::new()
     }
 
     /// Executes a request to IAM or STS, and returns the members of the response in XML.

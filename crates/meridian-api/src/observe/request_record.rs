@@ -93,7 +93,7 @@ impl RequestRecord {
         self.set_caller(caller);
         let named = request.named_keys().next();
         self.key_id = named.or(request.text_member("AliasName")).map(short_name);
-        self.key_arn = kms.key_arn(caller, request);
+        self.key_arn = kms.state().and_then(|it| it.key_arn(caller, request));
         let key = |&(member, algorithms): &(&str, &[&str])| {
             let name = short_name(request.text_member(member)?);
             let algorithm = algorithms.iter().find_map(|it| request.text_member(it));

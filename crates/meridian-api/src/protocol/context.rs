@@ -35,7 +35,10 @@ impl ApiContext {
         let public = redacted.as_ref().unwrap_or(&request);
         observation.mark_lookup(&mut caller);
         observation.set_request(kms, &caller, public);
-        let stores = || kms.key_stores(&caller, public);
+        let stores = || {
+            kms.state()
+                .map_or_else(Vec::new, |it| it.key_stores_used(&caller, public))
+        };
         let response = match self.validator.check(region, caller.account, public, stores) {
             Ok(()) => kms.call(caller, request, observation.slot.clone()),
             Err(error) => {

@@ -6,9 +6,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, KeyRef, RegionName, Request, Response, StoreRef};
+use meridian_kms::{Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
 use zeroize::Zeroizing;
 
@@ -160,7 +160,7 @@ impl Kms for InterceptedRegion {
             self.report_unseen(&caller);
             return self.region.call(caller, request, outcome);
         }
-        let view = self.region.pick().map(|kms| kms.node().view.applied());
+        let view = self.state();
         let target = ["ReplicaRegion", "PrimaryRegion"].map(|name| request.text_member(name));
         let mut arriving = ArrivingCall {
             key: view.and_then(|view| key_of(&caller, &request, &view)),
@@ -248,16 +248,8 @@ impl Kms for InterceptedRegion {
         self.region.now_ms()
     }
 
-    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
-        self.region.seen(caller, request)
-    }
-
-    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
-        self.region.key_stores(caller, request)
-    }
-
-    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
-        self.region.key_arn(caller, request)
+    fn state(&self) -> Option<Arc<Region>> {
+        self.region.state()
     }
 
     fn watch_key_set(

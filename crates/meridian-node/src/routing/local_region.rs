@@ -1,12 +1,12 @@
 //! A region with nodes in this process. It chooses the node that serves a request.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response, StoreRef, WATCH_KEY_SET};
+use meridian_kms::{Caller, Region, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 use tokio::sync::watch;
@@ -233,18 +233,8 @@ impl Kms for LocalRegion {
         self.pick()?.now_ms()
     }
 
-    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
-        let picked = self.pick();
-        picked.map_or_else(AuditContext::default, |kms| kms.seen(caller, request))
-    }
-
-    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
-        let picked = self.pick();
-        picked.map_or_else(Vec::new, |kms| kms.key_stores(caller, request))
-    }
-
-    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
-        self.pick()?.key_arn(caller, request)
+    fn state(&self) -> Option<Arc<Region>> {
+        self.pick()?.state()
     }
 
     fn watch_key_set(

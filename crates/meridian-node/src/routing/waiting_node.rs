@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, Request, Response, StoreRef};
+use meridian_kms::{Caller, Region, Request, Response};
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_raft::NodeId;
 
@@ -63,16 +63,8 @@ impl Kms for WaitingNode {
         self.region.now_ms()
     }
 
-    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
-        self.region.seen(caller, request)
-    }
-
-    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
-        self.region.key_stores(caller, request)
-    }
-
-    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
-        self.region.key_arn(caller, request)
+    fn state(&self) -> Option<Arc<Region>> {
+        self.region.state()
     }
 
     fn watch_key_set(

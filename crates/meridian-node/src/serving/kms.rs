@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use meridian_api::{AuditContext, CallError, KeySetStates, Kms, OutcomeSlot};
+use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_chaos::explain::{RequestEnd, StaleRead};
 use meridian_chaos::{Service, Stage, Staleness, request_key};
 use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
-    Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Reason, Request, Response,
-    StoreRef, is_of_unknown_region,
+    Caller, Plan, PlanAnswers, PreflightAnswer, PreflightQuestion, Reason, Region, Request,
+    Response, is_of_unknown_region,
 };
 use meridian_proto::v1::WatchKeySetRequest;
 use meridian_serving::{Attempt, Views as _, may_answer_at_once, serve_at_leader};
@@ -270,21 +270,8 @@ impl Kms for NodeKms {
         Some(self.services.node.now(&self.services.node.view.applied()).0)
     }
 
-    fn seen(&self, caller: &Caller, request: &Request) -> AuditContext {
-        let region = self.services.node.view.applied();
-        AuditContext {
-            keys: region.keys_meant(caller, request),
-            hides_materials: region.hides_materials(caller, request),
-        }
-    }
-
-    fn key_stores(&self, caller: &Caller, request: &Request) -> Vec<StoreRef> {
-        let region = self.services.node.view.applied();
-        region.key_stores_used(caller, request)
-    }
-
-    fn key_arn(&self, caller: &Caller, request: &Request) -> Option<String> {
-        self.services.node.view.applied().key_arn(caller, request)
+    fn state(&self) -> Option<Arc<Region>> {
+        Some(self.services.node.view.applied())
     }
 
     fn watch_key_set(

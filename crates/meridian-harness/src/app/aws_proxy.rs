@@ -15,7 +15,9 @@ use base64::prelude::BASE64_STANDARD;
 use meridian_kms::{Partition, RegionName};
 use meridian_tls::{Authority, ServerTls};
 use tempfile::NamedTempFile;
-use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
+use tokio::io::{
+    AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, copy_bidirectional,
+};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
@@ -50,7 +52,8 @@ fn aws_domains() -> impl Iterator<Item = &'static str> {
 }
 
 /// No client sends more than this before it is connected.
-const HEAD_BYTES_MAX: usize = 8 * 1024;
+const HEAD_BYTES_MAX: u64 = 8 * 1024;
+const HEADERS_MAX: usize = 100;
 
 /// How long to wait after a connection failed: others may end meanwhile.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -213,9 +216,9 @@ impl Rules {
     }
 
     /// Connects a client with whom it asks for.
-    async fn connect(&self, mut client: TcpStream) -> io::Result<()> {
-        let head = read_head(&mut client).await?;
-        let Some((host, port)) = target(&head) else {
+    async fn connect(&self, client: TcpStream) -> io::Result<()> {
+        let (mut client, mut head) = (BufReader::new(client), Vec::new());
+        let Some((host, port)) = read_target(&mut client, &mut head).await? else {
             let refusal = b"HTTP/1.1 405 This proxy is for HTTPS only\r\nContent-Length: 0\r\n\r\n";
             return client.write_all(refusal).await;
         };
@@ -255,15 +258,27 @@ impl Rules {
     }
 }
 
-/// Everything up to the first empty line.
-async fn read_head(client: &mut TcpStream) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    while !head.ends_with(b"\r\n\r\n") {
-        if head.len() >= HEAD_BYTES_MAX || client.read_buf(&mut head).await? == 0 {
-            return Err(io::ErrorKind::InvalidData.into());
+/// Reads a request into `head`, and returns its host and port if it is a CONNECT.
+///
+/// A hyper server cannot do this: the next proxy needs the raw connection, on which it may
+/// authenticate the client in several steps.
+async fn read_target(
+    client: impl AsyncBufRead + Unpin,
+    head: &mut Vec<u8>,
+) -> io::Result<Option<(String, u16)>> {
+    let mut client = client.take(HEAD_BYTES_MAX);
+    while client.read_until(b'\n', head).await? > 0 {
+        let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+        let mut request = httparse::Request::new(&mut headers);
+        if request.parse(head).map_err(io::Error::other)?.is_complete() {
+            let target = request.path.filter(|_| request.method == Some("CONNECT"));
+            return Ok(target.and_then(|it| {
+                let (host, port) = it.rsplit_once(':')?;
+                Some((plain(host.trim_matches(['[', ']'])), port.parse().ok()?))
+            }));
         }
     }
-    Ok(head)
+    Err(io::ErrorKind::InvalidData.into())
 }
 
 fn no_connection(error: &io::Error) -> Vec<u8> {
@@ -293,26 +308,23 @@ impl NextProxy {
     /// The same head from the user whom this proxy knows.
     fn with_user(&self, mut head: Vec<u8>) -> Vec<u8> {
         if !self.user.is_empty() {
-            head.truncate(head.len() - 2);
+            head.truncate(head.trim_ascii_end().len());
             let user = BASE64_STANDARD.encode(&self.user);
-            head.extend(format!("Proxy-Authorization: Basic {user}\r\n\r\n").into_bytes());
+            head.extend(format!("\r\nProxy-Authorization: Basic {user}\r\n\r\n").into_bytes());
         }
         head
     }
 }
 
-/// Host and port of `CONNECT host:443 HTTP/1.1`.
-fn target(head: &[u8]) -> Option<(String, u16)> {
-    let line = str::from_utf8(head).ok()?.lines().next()?;
-    let target = line.strip_prefix("CONNECT ")?.split(' ').next()?;
-    let (host, port) = target.rsplit_once(':')?;
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    Some((plain(host), port.parse().ok()?))
-}
-
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
+
     use super::*;
+
+    fn read(sent: &mut &[u8]) -> io::Result<Option<(String, u16)>> {
+        read_target(sent, &mut Vec::new()).now_or_never().unwrap()
+    }
 
     fn rules(allowed: &[&str]) -> Rules {
         Rules {
@@ -373,7 +385,7 @@ mod tests {
 
     #[test]
     fn a_request_for_a_connection_names_host_and_port() {
-        let target = |head: &str| target(head.as_bytes());
+        let target = |head: &str| read(&mut head.as_bytes()).unwrap();
         let kms = "CONNECT KMS.eu-west-1.amazonaws.com:443 HTTP/1.1\r\nHost: x\r\n\r\n";
         let host = "kms.eu-west-1.amazonaws.com".to_owned();
         assert_eq!(target(kms), Some((host, 443)));
@@ -382,5 +394,20 @@ mod tests {
             Some(("::1".into(), 8443))
         );
         assert_eq!(target("GET / HTTP/1.1\r\n\r\n"), None);
+    }
+
+    #[test]
+    fn bytes_after_the_request_are_left_for_the_tunnel() {
+        let mut sent = &b"CONNECT x:1 HTTP/1.0\n\nhello"[..];
+        assert_eq!(read(&mut sent).unwrap(), Some(("x".into(), 1)));
+        assert_eq!(sent, b"hello");
+    }
+
+    #[test]
+    fn an_incomplete_or_oversized_request_is_an_error() {
+        let long = format!("CONNECT x:1 HTTP/1.1\r\nA: {}\r\n\r\n", "a".repeat(9000));
+        for sent in ["", "CONNECT x:1 HTTP/1.1\r\n", &long] {
+            assert!(read(&mut sent.as_bytes()).is_err());
+        }
     }
 }

@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::{Args, Subcommand};
+use clap::{Args, Command, Subcommand};
 use meridian_chaos::{Profile, words};
 use meridian_client::Cluster;
 use meridian_compat::fault::{from_json, to_json as document};
@@ -86,10 +86,9 @@ fn profile_help() -> String {
 pub fn with_for_flag(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let is_duration_clause = |words: &[OsString]| {
         let (before, after) = (words[0].to_string_lossy(), words[2].to_string_lossy());
-        let is_flag_value = before.starts_with("--")
-            && !before.contains('=')
-            && !matches!(&*before, "--one-way" | "--print");
-        words[1] == "for" && !is_flag_value && !after.starts_with('-')
+        words[1] == "for"
+            && !after.starts_with('-')
+            && !before.strip_prefix("--").is_some_and(takes_value)
     };
     if arguments.get(1).is_some_and(|it| it == "chaos")
         && let Some(at) = arguments.windows(3).position(is_duration_clause)
@@ -97,6 +96,13 @@ pub fn with_for_flag(mut arguments: Vec<OsString>) -> Vec<OsString> {
         arguments[at + 1] = "--for".into();
     }
     arguments
+}
+
+fn takes_value(flag: &str) -> bool {
+    let chaos = ChaosArgs::augment_args(Command::new("chaos"));
+    let commands = chaos.get_subcommands().chain([&chaos]);
+    let mut flags = commands.flat_map(Command::get_arguments);
+    flags.any(|it| it.get_long() == Some(flag) && it.get_action().takes_values())
 }
 
 pub async fn run(args: ChaosArgs) -> anyhow::Result<()> {
@@ -229,5 +235,26 @@ fn end(fault: &Fault) -> String {
     match fault.duration_ms {
         Some(ms) => format!("in {}", span::show(Duration::from_secs(ms.div_ceil(1_000)))),
         None => "when healed".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_word_for_becomes_a_flag_unless_it_is_a_value() {
+        let words = |line: String| line.split(' ').map(OsString::from).collect::<Vec<_>>();
+        for (before, expected) in [
+            ("us-east-1", "--for"),
+            ("--one-way", "--for"),
+            ("--print", "--for"),
+            ("--key=k", "--for"),
+            ("--key", "for"),
+            ("--endpoint", "for"),
+        ] {
+            let line = |word| words(format!("meridian chaos delay {before} {word} 1s"));
+            assert_eq!(with_for_flag(line("for")), line(expected));
+        }
     }
 }

@@ -110,6 +110,8 @@ SESSION = [
     "GET /ready",
     "GET /clock",
     'POST /clock/advance {"seconds":1}',
+    'POST /clock/skip {"milliseconds":1}',
+    "clock skip 1s",
     "GET /convergence?timeout_ms=30000",
     "GET /members",
     f"GET /members/{EU}",

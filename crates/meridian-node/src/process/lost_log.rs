@@ -28,7 +28,8 @@ pub(super) fn check(config: &NodeConfig, directory: &Directory) -> OnLostLog {
     }
 }
 
-/// Waits until a node of every majority with this one has data, which a recovery needs.
+/// Waits until enough other nodes have data for a recovery: one in every majority that includes this
+/// node, or any one if the log is corrupt.
 ///
 /// # Errors
 /// Too few do. The error has the remedy.

@@ -38,7 +38,7 @@ unless you add `"both_directions": true`.
 however a request names that key.
 
 A fault on calls affects KMS, unless its `--service` is `sts` or `iam` or its `--operation` belongs to
-one of them. The cluster's first region serves all IAM requests.
+one of them. us-east-1 serves all IAM requests, or the first region if the cluster started without it.
 
 A fault that can never apply is refused: an account without 12 digits, a malformed key ARN or key
 material ID, `--first` below `--every`, or a probability that rounds to 0 (the smallest is 0.001).

@@ -4,8 +4,8 @@ use clap::{Parser, Subcommand};
 
 use crate::args::OutputFormat;
 use crate::commands::{
-    chaos, clock, completions, demo, down, env, health, hunt, judge, key, logs, member, node,
-    replay, reset, run, scenario, secrets, seed, simulate, snapshot, status, test, up, verdict,
+    chaos, clock, completions, demo, down, env, health, hunt, key, logs, member, node, replay,
+    reset, run, scenario, secrets, seed, simulate, snapshot, status, test, up, verdict,
 };
 
 #[derive(Parser)]
@@ -114,13 +114,12 @@ pub enum Command {
     /// Each replay is a built-in scenario that runs on a cluster of its own. In real time it can
     /// take several minutes; with --simulate it finishes at once.
     Replay(replay::ReplayArgs),
-    /// Check Meridian's consistency guarantees in a history file
-    Judge(judge::JudgeArgs),
-    /// Check Meridian's consistency guarantees on a running cluster
+    /// Check Meridian's consistency guarantees, on a cluster or in a history file
     ///
-    /// The cluster must have been started with `meridian up --record FILE`. The command waits until
+    /// Without FILE, it checks a cluster that was started with `meridian up --record`. It waits until
     /// the regions are in sync, decrypts the recorded ciphertexts in every region, and checks the
     /// history.
+    #[command(alias = "judge")]
     Verdict(verdict::VerdictArgs),
     /// Print a shell completion script
     Completions(completions::CompletionsArgs),
@@ -143,7 +142,6 @@ impl Command {
             Self::Simulate(args) => args.output,
             Self::Scenario(args) => args.output(),
             Self::Replay(args) => args.how.output,
-            Self::Judge(args) => args.output,
             Self::Verdict(args) => args.client.output,
             Self::Test(args) => args.output,
             Self::Hunt(args) => args.output,
@@ -196,6 +194,7 @@ mod tests {
             ("up --X f", ["audit-file", "audit"]),
             ("up --X f", ["events-file", "events"]),
             ("verdict --X 1s", ["timeout", "wait"]),
+            ("X f --report d -v --output json", ["verdict", "judge"]),
             ("env --endpoint e --X d", ["dir", "directory"]),
             ("chaos hold-material a --X 0", ["material-id", "material"]),
         ] {

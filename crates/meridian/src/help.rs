@@ -32,7 +32,7 @@ const GROUPS: &[Group] = &[
     ),
     ("Application testing commands", &["test", "hunt", "run"]),
     ("Scenario commands", &["demo", "replay", "scenario"]),
-    ("Self-check commands", &["simulate", "verdict", "judge"]),
+    ("Self-check commands", &["simulate", "verdict"]),
     (
         "Deployment commands",
         &["node", "member", "secrets", "health"],

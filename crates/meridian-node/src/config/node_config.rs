@@ -117,7 +117,7 @@ pub struct NodeConfig {
     /// File for EventBridge events of the region; none by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub events_file: Option<PathBuf>,
-    /// Directory for this node's part of the history, one file for each start. `meridian judge`
+    /// Directory for this node's part of the history, one file for each start. `meridian verdict`
     /// reads the parts of all nodes on the machine. None by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub record_dir: Option<PathBuf>,

@@ -52,7 +52,7 @@ pub struct NodeOverrides {
     /// Write EventBridge events to this file.
     #[arg(long, env = "MERIDIAN_EVENTS_FILE")]
     pub events_file: Option<PathBuf>,
-    /// Record this node's history in this directory, for `meridian judge`.
+    /// Record this node's history in this directory, for `meridian verdict`.
     #[arg(long, env = "MERIDIAN_RECORD_DIR")]
     pub record_dir: Option<PathBuf>,
     /// Whether writes are synced to disk before they are acknowledged.

@@ -1,56 +1,43 @@
-//! `meridian judge`: the verdict on a history that was kept.
+//! `meridian verdict FILE`: checks a saved history.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::Path;
 
-use clap::Args;
 use meridian_analysis::Run;
 use meridian_judge::History;
 use meridian_judge::history::HistoryEvent;
 use meridian_node::{merge_parts, read_history};
 use serde_json::json;
 
-use crate::args::OutputFormat;
 use crate::console::Console;
 use crate::shell::shell_path;
 use crate::verdict::{Checks, causes, timings, violated};
 use crate::{activity, report_files};
 
-#[derive(Args)]
-pub struct JudgeArgs {
-    /// History file from `up --record` or --history, or the `record_dir` of nodes
-    #[arg(value_name = "FILE")]
-    file: PathBuf,
-    /// Write HTML, JSON and JUnit XML reports into this directory
-    #[arg(long, value_name = "DIR")]
-    report: Option<PathBuf>,
-    /// Show each guarantee and the replication timings
-    #[arg(short, long)]
+pub fn run(
+    console: Console,
+    file: &Path,
+    report: Option<&Path>,
     verbose: bool,
-    /// Output format
-    #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
-    pub output: OutputFormat,
-}
-
-pub fn run(args: &JudgeArgs) -> anyhow::Result<()> {
-    let console = Console::new(args.output);
-    let name = args.file.display();
-    let history = match args.file.is_dir() {
-        true => merge_parts(&args.file)?,
-        false => read_history(&args.file)?,
+) -> anyhow::Result<()> {
+    activity::set("reading the history");
+    let name = file.display();
+    let history = match file.is_dir() {
+        true => merge_parts(file)?,
+        false => read_history(file)?,
     };
     activity::set("checking the guarantees");
     let verdict = history.judge();
     let checks = Checks::new(&verdict.checked, verdict.violation.as_ref());
-    checks.show(console, args.verbose);
-    if args.verbose {
+    checks.show(console, verbose);
+    if verbose {
         timings(console, &verdict.timings);
     }
-    if let Some(directory) = &args.report {
+    if let Some(directory) = report {
         let run = Run {
             name: &name.to_string(),
             story: None,
-            replay: Some(&format!("meridian judge {}", shell_path(&args.file))),
+            replay: Some(&format!("meridian verdict {}", shell_path(file))),
             digest: None,
             history: &history,
             verdict: &verdict,

@@ -82,7 +82,7 @@ pub struct SimulateArgs {
     every_order: Option<Option<PathBuf>>,
     #[command(flatten)]
     sequences: every_sequence::SequenceArgs,
-    /// Write the history to this file, for `meridian judge`; requires --random-seed
+    /// Write the history to this file, for `meridian verdict`; requires --random-seed
     #[arg(long, value_name = "FILE", requires = "seed", conflicts_with = "seeds")]
     history: Option<PathBuf>,
     /// Write HTML, JSON and JUnit XML reports into this directory

@@ -96,7 +96,7 @@ pub struct UpArgs {
     cluster: ClusterArgs,
     #[command(flatten)]
     emulator: EmulateArgs,
-    /// Record a history for `meridian verdict` and `meridian judge`
+    /// Record a history for `meridian verdict`
     ///
     /// The cluster must start without keys.
     #[arg(help_heading = "Recording")]
@@ -355,7 +355,7 @@ async fn close_history(console: Console, cluster: &RunningCluster, file: &Path) 
         None => "no guarantee was violated".to_owned(),
     };
     console.say(format!(
-        "{words}; for details: meridian judge --verbose {}",
+        "{words}; for details: meridian verdict --verbose {}",
         shell_path(file)
     ));
 }

@@ -1,6 +1,6 @@
-//! `meridian verdict`: what the judge says of a running cluster that records
-//! itself.
+//! `meridian verdict`: checks the guarantees on a running cluster, or in a history file.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
@@ -8,23 +8,33 @@ use meridian_proto::proto_json::to_json;
 use meridian_proto::v1::{GetVerdictRequest, Verdict};
 
 use crate::args::ClientArgs;
+use crate::commands::judge;
 use crate::console::{Console, counted};
 use crate::verdict::{Checks, violated};
 
 #[derive(Args)]
 pub struct VerdictArgs {
+    /// History file from `up --record` or --history, or the `record_dir` of nodes
+    #[arg(value_name = "FILE", conflicts_with = "wait")]
+    file: Option<PathBuf>,
+    /// Write HTML, JSON and JUnit XML reports of FILE into this directory
+    #[arg(long, value_name = "DIR", requires = "file")]
+    report: Option<PathBuf>,
     #[command(flatten)]
     pub client: ClientArgs,
     /// Timeout for the faults to end and the regions to sync
     #[arg(long = "timeout", alias = "wait", value_name = "DURATION", default_value = "30s", value_parser = meridian_input::duration::parse)]
     wait: Duration,
-    /// Show each guarantee
+    /// Show each guarantee, and the replication timings of FILE
     #[arg(short, long)]
     verbose: bool,
 }
 
 pub async fn run(args: VerdictArgs) -> anyhow::Result<()> {
     let console = Console::new(args.client.output);
+    if let Some(file) = &args.file {
+        return judge::run(console, file, args.report.as_deref(), args.verbose);
+    }
     let cluster = args.client.connect().await?;
     let wait_ms = u64::try_from(args.wait.as_millis()).ok();
     let verdict = cluster.get_verdict(GetVerdictRequest { wait_ms }).await?;

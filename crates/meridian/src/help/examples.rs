@@ -249,10 +249,8 @@ meridian simulate --random-seed 7 --trace
 [meridian verdict]
 Check a cluster that was started with `meridian up --record history.jsonl`
 meridian verdict --verbose
-
-[meridian judge]
 Check a history, and write an HTML report
-meridian judge history.jsonl --report report
+meridian verdict history.jsonl --report report
 
 [meridian node]
 Run node 2 of eu-west-1

@@ -65,7 +65,7 @@ pub struct PerformArgs {
     #[arg(long, requires = "simulate")]
     #[arg(help_heading = OUTPUT_OPTIONS)]
     trace: bool,
-    /// Write the history to this file, for `meridian judge`
+    /// Write the history to this file, for `meridian verdict`
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = OUTPUT_OPTIONS)]
     history: Option<PathBuf>,

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import surroundings  # noqa: F401
+from archives import extract
 from cluster import binary
 from processes import wait_for
 
@@ -28,7 +29,7 @@ def releases_with(name):
 
 def unpack(release, name, directory):
     with tarfile.open(FIXTURES / release / f"{name}.tar.xz") as archive:
-        archive.extractall(directory, filter="tar")
+        extract(archive, directory)
     return directory
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from archives import extract
 from calls import create_key, describe, eventually
 from cluster import ACCOUNT, AP, EU, US, Cluster, started
 from node_processes import NodeProcesses, create_secrets
@@ -116,7 +117,7 @@ def test_a_first_seed_file_does_not_pass_over_a_taken_alias(tmp_path):
 
 def test_data_without_records_keeps_every_change_that_left_a_trace(tmp_path):
     with tarfile.open(Path(__file__).with_name("used_seed_490d2475.tar.xz")) as archive:
-        archive.extractall(tmp_path, filter="tar")
+        extract(archive, tmp_path)
     expected = json.loads((tmp_path / "expected.json").read_text())
     with up(tmp_path) as cluster:
         seen = observe(cluster)

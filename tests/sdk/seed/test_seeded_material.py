@@ -13,6 +13,7 @@ from pathlib import Path
 import boto3
 import pytest
 
+from archives import extract
 from calls import current_material, encrypt, import_material, materials, refused
 from cluster import ACCOUNT, EU, US, Cluster, started
 
@@ -123,7 +124,7 @@ def test_another_cluster_with_the_same_seed_cannot_read_a_session_token(one, oth
 @pytest.mark.parametrize("release", [pytest.param("6ab203b", marks=pytest.mark.slow), "909de28"])
 def test_data_that_a_release_seeded_keeps_its_ids_and_shares_ciphertexts(release, one, tmp_path):
     with tarfile.open(ARCHIVES / f"{release}.tar.xz") as archive:
-        archive.extractall(tmp_path, filter="tar")
+        extract(archive, tmp_path)
     expected = json.loads((tmp_path / "expected.json").read_text())
     with seeded(tmp_path, data=tmp_path / "data") as old:
         for key in KEYS:

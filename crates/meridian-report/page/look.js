@@ -38,7 +38,9 @@ export function looking(changed) {
     set(news, { goesOn } = {}) {
       Object.assign(look, news);
       clearTimeout(writing);
-      if (goesOn) writing = setTimeout(write, REST_MS);
+      // A link or Back changes the URL before `hashchange` fires, and must not be overwritten.
+      const { hash } = location;
+      if (goesOn) writing = setTimeout(() => location.hash === hash && write(), REST_MS);
       else write();
       changed(look);
     },

@@ -39,7 +39,9 @@ CASES = {
     "a crashed region": (["crash R"], DOWN, "no node"),
 }
 QUICK = ("full disks", "crashed followers")
-RANDOM_FAULTS = ("crash {}", "pause {}", "cut {} {}", "cut {} {} --one-way", "delay {} {} 1s")
+# A follower waits 2 s for the leader. With 1 s each way, the response would race that timeout.
+TOO_SLOW = "delay {} {} 1500ms"
+RANDOM_FAULTS = ("crash {}", "pause {}", "cut {} {}", "cut {} {} --one-way", TOO_SLOW)
 
 
 def page(address, path):
@@ -150,7 +152,7 @@ class Region:
         paused = {int(self.names[it[-1]][-1]) for it in faults if it.startswith("pause")}
         real = self.requests(paused | ({"endpoint"} if paused and expected == DOWN else set()))
         assert real.pop("endpoint") == expected
-        if any(it.startswith("delay") and it.endswith(" 1s") for it in faults):
+        if any(re.fullmatch(TOO_SLOW.format(".", "."), it) for it in faults):
             # Beyond the round-trip limit a node counts as down, though a slow write may succeed.
             real = {node: it if it[0] else DOWN for node, it in real.items()}
         regional = {"status": expected, "metrics": expected, "grpc_health": expected == UP}

@@ -16,6 +16,8 @@ def run_import(directory: Path, *texts: str) -> CompletedProcess[str]:
         file.write_text(text, encoding="utf-8")
     finished = meridian("seed", "import", *files)
     assert MATERIAL[:6] not in finished.stdout + finished.stderr
+    # Progress appears only if the import takes a few seconds.
+    finished.stderr = re.sub(r"(?m)^importing the keys \(.*\)\n", "", finished.stderr)
     return finished
 
 

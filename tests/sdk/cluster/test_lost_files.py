@@ -168,7 +168,7 @@ def test_a_node_that_has_refused_recovers_once_the_others_run(tmp_path):
     [
         (1, delete, f"{US}/*/raft/log", True),
         (1, replace, f"{US}/*/raft", True),
-        (1, delete, US, True),
+        (1, delete, f"{US}/node-1", True),
         (3, delete, f"{US}/node-1/raft/log", False),
         (3, replace, f"{US}/node-2/raft", False),
         pytest.param(3, delete, f"{US}/node-1", False, marks=slow),
@@ -202,6 +202,19 @@ def test_up_has_all_keys_or_refuses_with_a_remedy(tmp_path, size, slip, pattern,
     with started(cluster):
         for name, ciphertext in ciphertexts:
             assert cluster.kms(name).decrypt(CiphertextBlob=ciphertext)["Plaintext"] == b"data"
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_up_starts_a_region_empty_if_its_whole_directory_is_deleted(tmp_path, size):
+    cluster = Cluster(tmp_path, (US, EU), size, data=tmp_path / "data")
+    with started(cluster):
+        keys = {name: create_key(cluster.kms(name))["KeyId"] for name in (US, EU)}
+    shutil.rmtree(cluster.data / EU)
+    with started(cluster):
+        keys[EU] = create_key(cluster.kms(EU))["KeyId"]
+    with started(cluster):
+        for name, key in keys.items():
+            assert [it["KeyId"] for it in cluster.kms(name).list_keys()["Keys"]] == [key]
 
 
 def test_an_empty_exclusion_marker_excludes_the_node(tmp_path):

@@ -107,6 +107,9 @@ pub struct NodeConfig {
     /// others' data. Default: no.
     #[serde(default)]
     pub joins: bool,
+    /// `meridian up` found no directory of this node's region.
+    #[serde(skip)]
+    pub is_new_region: bool,
     /// Whether faults may be injected and time may be moved. Default: no.
     #[serde(default)]
     pub allow_chaos: bool,

@@ -22,8 +22,13 @@ const RESTORE_CLUSTER: &str = "run `meridian snapshot save FILE --data-dir DIR` 
 pub(super) fn check(config: &NodeConfig, directory: &Directory) -> OnLostLog {
     // Earlier releases wrote only the members.
     let reached = |it| applied_file::read(it).or(members_file::exists(it).then_some(0));
+    let reached = config.data_dir.as_deref().and_then(reached);
+    // Users delete a region's directory to start it empty, which leaves its state in the database.
+    if config.is_new_region && reached.is_none() {
+        return OnLostLog::Ignore;
+    }
     OnLostLog::Refuse {
-        reached: config.data_dir.as_deref().and_then(reached),
+        reached,
         shares_state: directory.is_in_process(),
     }
 }

@@ -156,6 +156,7 @@ impl UpOptions {
             root_key_file: root_key_file(&secrets, region),
             node_certificate_file: None,
             joins: false,
+            is_new_region: data_dir.is_some_and(|it| !it.join(region.as_str()).exists()),
             allow_chaos: true,
             audit_file: None,
             events_file: None,

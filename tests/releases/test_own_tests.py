@@ -40,6 +40,8 @@ SUITES = {
     "go": ("go", GO, "-k", "the_go_package or clean_clusters"),
     "java": ("mvn", JAVA, "-k", "the_java_package or clean_clusters"),
 }
+# These use every core, and have timeouts in real time.
+FULL_HUNTS = "test_slow_examples_work_as_written"
 # The wording of text for people may change. These edits apply only to the output that a page shows.
 REWORDED = {
     "1798fc5f": [
@@ -111,9 +113,16 @@ def test_rust_crate(release, packages, tmp_path):
     check_passes(root, *command, target=TARGET / "releases/rust-crate")
 
 
-@pytest.mark.parametrize("tests", [PAGES, EXAMPLES], ids=["pages", "programs"])
-def test_examples(release, tests, tmp_path):
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        pytest.param([PAGES, "-k", f"not {FULL_HUNTS}"], id="pages"),
+        pytest.param([PAGES, "-k", FULL_HUNTS], id="full-hunts", marks=pytest.mark.serial),
+        pytest.param([EXAMPLES], id="programs"),
+    ],
+)
+def test_examples(release, arguments, tmp_path):
     root = checkout(release, "current", tmp_path)
     for page, old, new in REWORDED.get(release, ()):
         reword_output(root / page, old, new)
-    check_pytest_passes(root, tests)
+    check_pytest_passes(root, *arguments)

@@ -220,6 +220,7 @@ def test_the_examples_of_a_page_work(page, terminal):
 
 
 @pytest.mark.slow
+@pytest.mark.serial
 @pytest.mark.parametrize("page", FASTER)
 def test_slow_examples_work_as_written(page, terminal):
     run_examples(page, terminal)

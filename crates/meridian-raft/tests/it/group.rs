@@ -245,9 +245,8 @@ async fn leadership_can_be_handed_over() {
         node.transfer_leadership(9).await.unwrap_err(),
         TransferError::NotMember(9)
     );
-    node.transfer_leadership(new).await.unwrap();
-    cluster.wait(old, |status| status.leader == Some(new)).await;
-    let last = cluster.propose("y").await;
+    cluster.transfer_leadership(new).await;
+    let last = cluster.propose_at(new, "y").await;
     cluster.all_agree_at(last).await;
     cluster.stop_all().await;
 }
@@ -339,12 +338,7 @@ async fn a_founder_that_lost_its_log_cannot_vote_an_acknowledged_entry_away() {
     cluster.wait(3, |status| status.leader.is_some()).await;
     let first = cluster.propose("known to all").await;
     cluster.all_agree_at(first).await;
-    let old = cluster.leader().await;
-    if old != 2 {
-        let asked = cluster.nodes[&old].transfer_leadership(2).await;
-        asked.unwrap();
-        cluster.wait(old, |status| status.leader == Some(2)).await;
-    }
+    cluster.transfer_leadership(2).await;
     the_forgetful_give_no_vote(cluster).await;
 }
 

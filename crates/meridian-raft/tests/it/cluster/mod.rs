@@ -300,6 +300,29 @@ impl Cluster {
         self.leader_of(&running).await
     }
 
+    /// Makes `target` the leader. It retries, because a node that missed the first election refuses
+    /// a transfer until it has saved that it caught up, and an ordinary election follows.
+    pub async fn transfer_leadership(&self, target: NodeId) {
+        // Now nothing but a transfer can make it the leader.
+        self.nodes[&target].stand_for_election(false);
+        let transfer = async {
+            loop {
+                let leader = self.leader().await;
+                if leader == target {
+                    return;
+                }
+                let node = &self.nodes[&leader];
+                let term = node.status().term;
+                node.transfer_leadership(target).await.unwrap();
+                self.wait(leader, |status| status.term > term).await;
+            }
+        };
+        tokio::time::timeout(PATIENCE, transfer)
+            .await
+            .expect("a transfer in time");
+        self.nodes[&target].stand_for_election(true);
+    }
+
     /// Waits until a node's status is as wanted, and returns it.
     pub async fn wait(&self, node: NodeId, wanted: impl Fn(&Status) -> bool) -> Status {
         let mut status = self.nodes[&node].status_watch();

@@ -25,6 +25,8 @@ QUICK = (
 QUICK_VIEWS = ("a failed request is listed", "an alias that arrives", "a key shows its ARNs")
 
 
+# The browser needs most of a minute of CPU, and gets a fraction of a core beside other tests.
+@pytest.mark.serial
 @pytest.mark.parametrize(
     "only", [pytest.param(QUICK, id="quick"), pytest.param((), id="all", marks=pytest.mark.slow)]
 )

@@ -232,8 +232,8 @@ def main() -> None:
     print(f"rotated to {material_id}")
     new = keys.call(keys.primary, "encrypt", KeyId=key, Plaintext=b"new data")
 
-    # A stale read may not know the new material yet.
-    retry_on = ("InvalidCiphertextException", *NOT_YET)
+    # A stale read may miss the new material, or the key: then Decrypt denies access.
+    retry_on = ("InvalidCiphertextException", "AccessDeniedException", *NOT_YET)
     for region in REGIONS:
         for blob in old["CiphertextBlob"], new["CiphertextBlob"]:
             decrypted = keys.call(region, "decrypt", retry_on, KeyId=key, CiphertextBlob=blob)

@@ -271,8 +271,8 @@ def main() -> None:
         print(f"rotated to {material_id}")
         new = keys.call(keys.primary, "Encrypt", key_id=key, plaintext=b"new data")
 
-        # A stale read may not know the new material yet.
-        retry_on = ("InvalidCiphertextException", *NOT_YET)
+        # A stale read may miss the new material, or the key: then Decrypt denies access.
+        retry_on = ("InvalidCiphertextException", "AccessDeniedException", *NOT_YET)
         for region in REGIONS:
             for blob in old.ciphertext_blob, new.ciphertext_blob:
                 decrypted = keys.call(region, "Decrypt", retry_on, key_id=key, ciphertext_blob=blob)

@@ -175,13 +175,19 @@ NOT_FOUND = [
     # A hunt hides imported material, but not its ID. A read that misses both gets this error.
     Removal(
         "retry of Decrypt",
-        ('("InvalidCiphertextException", *NOT_YET)', "NOT_YET"),
+        ('"InvalidCiphertextException", ', ""),
         [
             fault(
                 "Decrypt", {"refuse": {"code": "InvalidCiphertextException", "attempts": 1}}, call=2
             )
         ],
         "InvalidCiphertextException",
+    ),
+    Removal(
+        "retry of Decrypt for a missing key",
+        dict.fromkeys(EXAMPLES, ('"AccessDeniedException", *NOT_YET', "*NOT_YET")),
+        [fault("Decrypt", {"refuse": {"code": "AccessDeniedException", "attempts": 1}})],
+        "AccessDeniedException",
     ),
     # A hunt does not break streams.
     Removal(

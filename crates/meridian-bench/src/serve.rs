@@ -4,7 +4,6 @@
 use axum::Router;
 use clap::Subcommand;
 use meridian_api::ConnectionLimiter;
-use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpListener;
 
 use crate::{application, floor, null};
@@ -51,7 +50,7 @@ async fn serve(router: Router) -> anyhow::Result<()> {
 }
 
 async fn end_of_input() {
-    let mut input = tokio::io::stdin();
+    let read_all = || std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
     // An input that cannot be read has ended too.
-    while matches!(input.read(&mut [0; 64]).await, Ok(1..)) {}
+    drop(tokio::task::spawn_blocking(read_all).await);
 }

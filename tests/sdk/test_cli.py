@@ -13,6 +13,7 @@ import pytest
 
 from calls import eventually
 from cluster import ACCOUNT, AP, EU, US, Cluster, binary, started
+from region_links import wait_for_idle_links
 
 
 @pytest.fixture
@@ -152,6 +153,7 @@ def test_an_alias_may_be_named_without_its_prefix(cluster):
 
 def test_the_status_tells_how_each_region_is(tmp_path):
     with started(Cluster(tmp_path, (US, EU, AP), nodes_per_region=3)) as cluster:
+        wait_for_idle_links(cluster)
         leader = cluster.region_status(US)["leader"]
         for fault in (("cut", US, EU), ("crash", f"{US}/{leader % 3 + 1}"), ("crash", AP)):
             cluster.command("chaos", *fault)
@@ -195,6 +197,7 @@ def test_the_status_tells_how_each_region_is(tmp_path):
 
 
 def test_a_profile_is_one_line(links):
+    wait_for_idle_links(links)
     [line] = links.command("chaos", "profile", "aws-typical").splitlines()
     assert line.startswith("profile aws-typical: ")
     cut = meridian(links, "chaos", "cut", US, EU)

@@ -98,9 +98,10 @@ def test_run_passes_a_hangup_on_and_init_scripts_keep_the_limits(tmp_path):
     (tmp_path / "init.sh").write_text(f"ulimit -n > {limit}\n")
     files = resource.getrlimit(resource.RLIMIT_NOFILE)
     cluster = Cluster(tmp_path, ("us-east-1",), 1, flags=("--init", "init.sh"))
+    # Python handles a signal that arrives just before a sleep only after it, so each one is short.
     script = (
         "import signal, sys, time; signal.signal(signal.SIGHUP, lambda *_: sys.exit(7)); "
-        "open(sys.argv[1], 'w'); time.sleep(60)"
+        "open(sys.argv[1], 'w'); [time.sleep(0.1) for _ in range(600)]"
     )
     resource.setrlimit(resource.RLIMIT_NOFILE, (512, files[1]))
     try:

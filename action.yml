@@ -3,7 +3,7 @@ description: Puts `meridian`, a multi-Region test cluster for AWS KMS, on the PA
 
 inputs:
   version:
-    description: A release such as `0.4.0`, or `latest`. By default the version of this action's own commit.
+    description: A release such as `0.5.0`, or `latest`. By default the version of this action's own commit.
     required: false
   url:
     description: A folder with the files of a release, such as a mirror. It overrides `version`.
@@ -14,7 +14,7 @@ outputs:
     description: The installed program.
     value: ${{ steps.install.outputs.path }}
   version:
-    description: Its version, such as `0.4.0`.
+    description: Its version, such as `0.5.0`.
     value: ${{ steps.install.outputs.version }}
 
 runs:

@@ -29,6 +29,4 @@ jobs:
         if: ${{ !cancelled() }}
         with:
           name: test-results
-          path: |
-            target/test-results/*.xml
-            target/nextest/all/junit.xml
+          path: target/test-results/*.xml

@@ -1,4 +1,4 @@
-# Builds and tries the packages on four platforms. For a tag such as v0.4.0 it attaches them to a
+# Builds and tries the packages on four platforms. For a tag such as v0.5.0 it attaches them to a
 # GitHub release. It publishes to no registry.
 name: Release
 

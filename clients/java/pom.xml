@@ -5,7 +5,7 @@
   <!-- Nobody can own a domain below .invalid, so nobody else can publish in this group. -->
   <groupId>invalid.meridian</groupId>
   <artifactId>meridian-junit</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <description>A JUnit 5 extension that gives each test a clean Meridian cluster.</description>
 
   <properties>

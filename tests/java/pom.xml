@@ -75,7 +75,7 @@
     <dependency>
       <groupId>invalid.meridian</groupId>
       <artifactId>meridian-junit</artifactId>
-      <version>0.4.0</version>
+      <version>0.5.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

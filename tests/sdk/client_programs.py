@@ -51,7 +51,7 @@ def java(directory):
 
 
 def rust(_directory):
-    # With the features of the whole workspace, tests/run has built it already.
+    # With the features of the whole workspace, `cargo test` has built it already.
     flags = ("--locked", "--workspace", "--example=driver", "--message-format=json")
     lines = build("rust", "cargo", "build", *flags).splitlines()
     built = (json.loads(it).get("executable") or "" for it in lines)

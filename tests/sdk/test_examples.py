@@ -47,7 +47,8 @@ PROGRAMS = {"python": ("example.py", "python"), "javascript": ("example.mjs", "n
 
 # Commands of pages that the test replaces or leaves out, and why.
 INSTEAD = {
-    "cargo run --features dev -- up": ("meridian up", "it compiles for minutes"),
+    "cargo run -- up": ("meridian up", "it compiles for minutes"),
+    "cargo test": ("", ".ci/run runs it"),
     **dict.fromkeys(
         (
             "cargo install --locked --path crates/meridian",

@@ -18,7 +18,7 @@ pub fn binary() -> PathBuf {
     });
     assert!(
         binary.is_file(),
-        "there is no {}: run `cargo build -p meridian` first, or set MERIDIAN_BIN",
+        "there is no {}: run `cargo build` first, or set MERIDIAN_BIN",
         binary.display()
     );
     binary

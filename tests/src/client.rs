@@ -1,4 +1,4 @@
-//! `Client`: one region through one port, over gRPC. Every method is one or two
+//! `Client`: one region through one port, over gRPC or AWS JSON. Every method is one or two
 //! calls and tries once.
 
 use std::time::Duration;
@@ -14,6 +14,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
+use crate::aws_json;
 use crate::failure::Failure;
 
 /// How long a call may take.
@@ -36,6 +37,28 @@ pub enum Import {
 pub struct Client {
     region: InRegion,
     channel: Channel,
+    protocol: Protocol,
+}
+
+#[derive(Clone)]
+enum Protocol {
+    Grpc,
+    AwsJson {
+        region: &'static str,
+        address: String,
+    },
+}
+
+/// Sends a request with the client's protocol. A failure returns from the calling function.
+macro_rules! call {
+    ($client:ident, $method:ident, $operation:literal, $request:ident) => {
+        match &$client.protocol {
+            Protocol::Grpc => $client.kms().$method($request).await?.into_inner(),
+            Protocol::AwsJson { region, address } => {
+                aws_json::call(address, region, $operation, $request).await?
+            }
+        }
+    };
 }
 
 /// Names the region in the metadata of each call.
@@ -61,6 +84,18 @@ impl Client {
         Client {
             region: InRegion(MetadataValue::from_static(region)),
             channel: endpoint.connect_lazy(),
+            protocol: Protocol::Grpc,
+        }
+    }
+
+    /// The same over AWS JSON. [`Client::kms`] and [`Client::key_set`] still use gRPC.
+    pub fn aws_json(region: &'static str, address: &str) -> Client {
+        Client {
+            protocol: Protocol::AwsJson {
+                region,
+                address: address.to_owned(),
+            },
+            ..Client::new(region, address)
         }
     }
 
@@ -73,7 +108,7 @@ impl Client {
 
     /// A new key; its ID.
     pub async fn create_key(&self, request: CreateKeyRequest) -> Result<String, Failure> {
-        let answer = self.kms().create_key(request).await?.into_inner();
+        let answer = call!(self, create_key, "CreateKey", request);
         let metadata = answer.key_metadata.and_then(|it| it.key_id);
         metadata.ok_or_else(|| Failure::incomplete("a key ID"))
     }
@@ -94,7 +129,7 @@ impl Client {
             key_id: Some(key_id.into()),
             ..Default::default()
         };
-        let answer = self.kms().describe_key(request).await?.into_inner();
+        let answer = call!(self, describe_key, "DescribeKey", request);
         let metadata = answer.key_metadata;
         metadata
             .map(|boxed| *boxed)
@@ -107,7 +142,12 @@ impl Client {
             key_id: Some(key_id.into()),
             description: Some(description.into()),
         };
-        self.kms().update_key_description(request).await?;
+        call!(
+            self,
+            update_key_description,
+            "UpdateKeyDescription",
+            request
+        );
         Ok(())
     }
 
@@ -118,7 +158,7 @@ impl Client {
             replica_region: Some(region.into()),
             ..Default::default()
         };
-        self.kms().replicate_key(request).await?;
+        call!(self, replicate_key, "ReplicateKey", request);
         Ok(())
     }
 
@@ -134,8 +174,12 @@ impl Client {
             wrapping_algorithm: Some(WRAPPING.to_string()),
             wrapping_key_spec: Some(WrappingKeySpec::Rsa2048.to_string()),
         };
-        let given = self.kms().get_parameters_for_import(request).await?;
-        let given = given.into_inner();
+        let given = call!(
+            self,
+            get_parameters_for_import,
+            "GetParametersForImport",
+            request
+        );
         let public_key = given.public_key.unwrap_or_default();
         let wrapped = meridian_crypto::wrap(&public_key, WRAPPING, material)
             .map_err(|_| Failure::incomplete("a usable wrapping key"))?;
@@ -147,9 +191,23 @@ impl Client {
             import_type: Some(import.name().into()),
             ..Default::default()
         };
-        let answer = self.kms().import_key_material(request).await?.into_inner();
+        let answer = call!(self, import_key_material, "ImportKeyMaterial", request);
         let id = answer.key_material_id;
         id.ok_or_else(|| Failure::incomplete("a material ID"))
+    }
+
+    /// The state that ListKeyRotations shows for key material.
+    pub async fn material_state(&self, key_id: &str, material_id: &str) -> Result<String, Failure> {
+        let request = ListKeyRotationsRequest {
+            key_id: Some(key_id.into()),
+            include_key_material: Some("ALL_KEY_MATERIAL".into()),
+            ..Default::default()
+        };
+        let answer = call!(self, list_key_rotations, "ListKeyRotations", request);
+        let mut listed = answer.rotations.into_iter();
+        let material = listed.find(|it| it.key_material_id.as_deref() == Some(material_id));
+        let state = material.and_then(|it| it.key_material_state);
+        state.ok_or_else(|| Failure::incomplete("that material"))
     }
 
     /// Starts a rotation.
@@ -157,7 +215,7 @@ impl Client {
         let request = RotateKeyOnDemandRequest {
             key_id: Some(key_id.into()),
         };
-        self.kms().rotate_key_on_demand(request).await?;
+        call!(self, rotate_key_on_demand, "RotateKeyOnDemand", request);
         Ok(())
     }
 
@@ -168,7 +226,7 @@ impl Client {
             plaintext: Some(Bytes::copy_from_slice(plaintext)),
             ..Default::default()
         };
-        let answer = self.kms().encrypt(request).await?.into_inner();
+        let answer = call!(self, encrypt, "Encrypt", request);
         let ciphertext = answer.ciphertext_blob;
         ciphertext.ok_or_else(|| Failure::incomplete("a ciphertext"))
     }
@@ -179,7 +237,7 @@ impl Client {
             ciphertext_blob: Some(ciphertext.clone()),
             ..Default::default()
         };
-        let answer = self.kms().decrypt(request).await?.into_inner();
+        let answer = call!(self, decrypt, "Decrypt", request);
         let plaintext = answer.plaintext;
         plaintext.ok_or_else(|| Failure::incomplete("a plaintext"))
     }
@@ -190,7 +248,7 @@ impl Client {
             alias_name: Some(format!("alias/{name}")),
             target_key_id: Some(key_id.into()),
         };
-        self.kms().create_alias(request).await?;
+        call!(self, create_alias, "CreateAlias", request);
         Ok(())
     }
 

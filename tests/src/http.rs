@@ -1,4 +1,4 @@
-//! A page of a node, such as `/metrics`.
+//! One HTTP request to a node, such as for `/metrics`.
 
 use std::io;
 
@@ -7,8 +7,22 @@ use tokio::net::TcpStream;
 
 /// Status code and body of `GET path`.
 pub(crate) async fn get(address: &str, path: &str) -> io::Result<(u16, String)> {
+    send(address, &format!("GET {path}"), "", "").await
+}
+
+/// Status code and body of the response. Each line of `headers` ends with CRLF.
+pub(crate) async fn send(
+    address: &str,
+    method_and_path: &str,
+    headers: &str,
+    body: &str,
+) -> io::Result<(u16, String)> {
     let mut stream = TcpStream::connect(address).await?;
-    let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
+    let headers = format!(
+        "Host: {address}\r\nContent-Length: {}\r\n{headers}",
+        body.len()
+    );
+    let request = format!("{method_and_path} HTTP/1.0\r\n{headers}\r\n{body}");
     stream.write_all(request.as_bytes()).await?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await?;

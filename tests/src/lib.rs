@@ -1,11 +1,13 @@
 //! What the tests of whole clusters share: a cluster of real processes, and
-//! clients that call it over gRPC.
+//! clients that call it over gRPC or AWS JSON.
 //!
 //! A test that fails keeps the cluster's directory, with the log of every node,
 //! and says where it is.
 
+mod aws_json;
 mod binary;
 mod client;
+mod cluster_limit;
 mod entrances;
 mod eventually;
 mod failure;
@@ -20,6 +22,7 @@ mod relays;
 
 pub use binary::binary;
 pub use client::{Client, Import};
+pub use cluster_limit::{ClusterPermit, run_alone};
 pub use entrances::{Entrances, Stuck};
 pub use eventually::eventually;
 pub use failure::Failure;

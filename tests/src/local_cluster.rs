@@ -9,12 +9,14 @@ use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::binary::binary;
+use crate::cluster_limit::{ClusterPermit, shared_permit};
 use crate::eventually::eventually;
 use crate::node_name::{NodeName, REGIONS};
 use crate::ports::{ID_MAX, PortBlock};
@@ -33,6 +35,7 @@ pub struct LocalCluster {
     peer_ports: RefCell<BTreeMap<NodeName, u16>>,
     processes: RefCell<BTreeMap<NodeName, Child>>,
     relays: Option<Relays>,
+    _permit: Arc<ClusterPermit>,
 }
 
 impl LocalCluster {
@@ -46,6 +49,7 @@ impl LocalCluster {
     pub fn of_program(program: PathBuf, directory: TempDir, settings: &[(&str, &str)]) -> Self {
         let owned = |&(name, value): &(&str, &str)| (name.into(), value.into());
         LocalCluster {
+            _permit: shared_permit(),
             program,
             directory,
             ports: PortBlock::take(),

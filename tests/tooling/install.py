@@ -21,7 +21,7 @@ IS_CI = os.environ.get("CI") == "true"
 NODE_MIN = 20
 GO_MIN = "1.26"
 ANSIBLE = "12.3.0"
-CARGO_TOOLS = {"cargo-nextest": "0.9.132", "cargo-deny": "0.19.0"}
+CARGO_TOOLS = {"cargo-deny": "0.19.0"}
 # The conda-forge packages of each program.
 CONDA = {
     **{name: [f"{name}={version}"] for name, version in CARGO_TOOLS.items()},

@@ -1,7 +1,9 @@
 //! Bugs planted on purpose, so that whoever watches over a promise can be seen
 //! to notice. Each breaks one promise. They exist only with the feature
-//! `planted-bugs`, which only tests and the feature `dev` switch on, and even there they
+//! `planted-bugs` and debug assertions, and even there they
 //! sleep until one is planted in the running thread.
+
+use std::cell::Cell;
 
 /// A bug in the rules of a region, or in the way that its nodes serve a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,37 +70,32 @@ pub enum Bug {
     IamRegionsNotAwaited,
 }
 
-#[cfg(feature = "planted-bugs")]
-mod switch {
-    use std::cell::Cell;
+/// Whether this build contains the bugs. The feature alone does not decide that, because a release
+/// build of the whole workspace gets it from the package of the tests.
+pub const ENABLED: bool = cfg!(all(feature = "planted-bugs", debug_assertions));
 
-    use super::Bug;
-
-    thread_local! {
-        static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
-    }
-
-    /// Plants a bug in this thread, or takes it out.
-    pub fn plant(bug: Option<Bug>) {
-        PLANTED.set(bug);
-    }
-
-    /// The bug that is planted in this thread, if one is.
-    pub fn planted() -> Option<Bug> {
-        PLANTED.get()
-    }
+thread_local! {
+    static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
 }
 
+/// Plants a bug in this thread, or takes it out.
+///
+/// # Panics
+/// If this build does not contain the bugs.
 #[cfg(feature = "planted-bugs")]
-pub use switch::{plant, planted};
+pub fn plant(bug: Option<Bug>) {
+    PLANTED.set(bug);
+    assert_eq!(planted(), bug, "a release build has no planted bugs");
+}
 
-/// Without the feature there is no bug to plant.
-#[cfg(not(feature = "planted-bugs"))]
-pub const fn planted() -> Option<Bug> {
-    None
+/// The bug that is planted in this thread, if one is.
+#[inline]
+pub fn planted() -> Option<Bug> {
+    if ENABLED { PLANTED.get() } else { None }
 }
 
 /// Whether this bug is planted in this thread.
+#[inline]
 pub fn is_planted(bug: Bug) -> bool {
     planted() == Some(bug)
 }

@@ -150,8 +150,8 @@ impl World {
         let region = call.region;
         let is_local = call.request.operation().consistency() == Consistency::Local;
         if is_local
-            && (self.planted == Some(Planted::ReadsAskThePrimary) && self.is_cut_off(region)
-                || self.planted == Some(Planted::ReadsAwaitLinks) && self.is_badly_linked(region))
+            && (self.planted() == Some(Planted::ReadsAskThePrimary) && self.is_cut_off(region)
+                || self.planted() == Some(Planted::ReadsAwaitLinks) && self.is_badly_linked(region))
         {
             return drop(self.calls.remove(&id));
         }

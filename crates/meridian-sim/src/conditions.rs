@@ -107,7 +107,7 @@ impl World {
         let known = it.applied - it.snapshot;
         it.applied = it.snapshot + self.dice.index(known + 1);
         it.caught_up = false;
-        let skips = self.planted == Some(Planted::ReplaySkips);
+        let skips = self.planted() == Some(Planted::ReplaySkips);
         self.judge.restarted(region, node);
         if let Err(difference) = self.groups[region].replay(node, skips) {
             self.judge.object(ONE_STATE_PER_INDEX, difference);

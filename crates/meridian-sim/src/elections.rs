@@ -76,7 +76,7 @@ impl World {
                 format!("{} node {}", self.names[region], node + 1)
             });
         drop(stranded);
-        if self.planted == Some(Planted::FlushLies) {
+        if self.planted() == Some(Planted::FlushLies) {
             self.forget_last(region);
         }
         for (number, mut proposal) in pending.into_iter().enumerate() {

@@ -122,7 +122,7 @@ impl World {
         let id = self.new_id();
         let (from, to) = (push.region, push.peer);
         self.pushes.insert(id, push);
-        let timeout_ms = match self.planted {
+        let timeout_ms = match self.planted() {
             Some(Planted::LossNoticedLate) => 60_000,
             _ => PUSH_TIMEOUT_MS,
         };

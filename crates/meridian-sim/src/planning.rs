@@ -60,7 +60,7 @@ impl Views for AppliedView<'_> {
     fn of_ms_ago(&self, lag_ms: u64) -> Arc<Region> {
         let world = self.world;
         match world.applied_before(self.region, self.node, lag_ms) {
-            Some(applied) if world.planted == Some(Planted::StalerThanAllowed) => {
+            Some(applied) if world.planted() == Some(Planted::StalerThanAllowed) => {
                 self.up_to(applied.saturating_sub(20))
             }
             Some(applied) => self.up_to(applied),
@@ -113,7 +113,7 @@ impl World {
         staleness: &Staleness,
         answers: &PlanAnswers,
     ) -> Result<Plan, KmsError> {
-        let goes_back = self.planted == Some(Planted::ViewGoesBack) && self.dice.one_in(3);
+        let goes_back = self.planted() == Some(Planted::ViewGoesBack) && self.dice.one_in(3);
         let views = AppliedView {
             world: self,
             region,

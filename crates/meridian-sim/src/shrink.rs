@@ -118,6 +118,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
     fn what_is_left_still_breaks_the_same_promise_and_is_short() {
         plant(Some(Bug::RefusedAfterCommit));
         let broken = |seed: &u64| {

@@ -98,6 +98,11 @@ impl Odds for Chance<'_> {
 }
 
 impl World {
+    /// The bug that is planted in the model, if this build contains planted bugs.
+    pub(crate) fn planted(&self) -> Option<Planted> {
+        self.planted.filter(|_| meridian_kms::planted::ENABLED)
+    }
+
     /// A world before anything has happened, of so many regions of the list.
     pub fn new(seed: u64, regions: usize, clients: Clients, tracing: bool) -> World {
         let names: Vec<RegionName> = REGIONS[..regions]

@@ -3,7 +3,7 @@
 
 use futures::future::join_all;
 use meridian_proto::v1::*;
-use meridian_tests::{Client, LocalCluster, REGIONS};
+use meridian_tests::{Client, LocalCluster, REGIONS, run_alone};
 
 /// Keys that live at the same time.
 const AT_ONCE: usize = 4;
@@ -13,7 +13,9 @@ const KEYS: usize = 63;
 const READS: usize = 100;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: 100,000 requests"]
 async fn a_hundred_thousand_reads_in_another_region_see_what_was_answered() {
+    let _alone = run_alone();
     let cluster = LocalCluster::start(&[]).await;
     let lives = (0..AT_ONCE).map(|_| {
         let [us, eu] = [REGIONS[0], REGIONS[1]].map(|region| cluster.client(region));

@@ -12,5 +12,6 @@ mod kill;
 mod local;
 mod raft_stream;
 mod rolling;
+mod rotation;
 #[cfg(feature = "rust-sdk")]
 mod seeded;

@@ -4,13 +4,14 @@
 use std::cell::Cell;
 
 use futures::future::join_all;
-use meridian_tests::{Client, Failure, LocalCluster, NodeName, REGIONS};
+use meridian_tests::{Client, Failure, LocalCluster, NodeName, REGIONS, run_alone};
 
 const RESTARTED: &str = REGIONS[1];
 const WRITERS: usize = 8;
 
 #[tokio::test]
 async fn no_write_fails_in_a_rolling_restart() {
+    let _alone = run_alone();
     let cluster = LocalCluster::start(&[("MERIDIAN_FSYNC", "process-crash")]).await;
     let own = cluster.client(RESTARTED);
     let key = own.create_key(Default::default()).await;

@@ -5,6 +5,7 @@
 //! test in which it fails.
 
 mod arrows;
+mod builds;
 mod fidelity;
 mod formats;
 mod imports;
@@ -14,3 +15,4 @@ mod purity;
 mod real_time;
 mod repository;
 mod sources;
+mod test_timeout;

@@ -352,6 +352,7 @@ fn every_operation_that_needs_no_earlier_response_succeeds() {
 }
 
 #[test]
+#[ignore = "slow: simulates a long trail"]
 fn a_long_trail_gives_a_scenario_that_plays() {
     let events = [
         "Encrypt",

@@ -204,6 +204,7 @@ fn a_few_runs_give_the_same_results() {
 }
 
 #[test]
+#[ignore = "slow: converts and replays many simulated runs"]
 fn many_runs_give_the_same_results() {
     check(5..105);
 }

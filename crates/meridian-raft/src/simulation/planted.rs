@@ -19,6 +19,7 @@ fn found(bug: Bug, promise: &str) {
 }
 
 #[test]
+#[ignore = "slow: few random seeds show this bug"]
 fn a_flush_that_lies_is_found() {
     found(Bug::LyingFlush, "no leader contradicts a member");
 }

@@ -75,7 +75,7 @@ fn fail(seed: u64, test: &str, violation: &str, report: &Report) -> ! {
     eprintln!("{}", report.last.join("\n"));
     let next = seed + 1;
     eprintln!(
-        "replay: MERIDIAN_SEEDS={seed}..{next} MERIDIAN_TRACE=1 cargo test -p meridian-raft --lib simulation::seeds::{test}"
+        "replay: MERIDIAN_SEEDS={seed}..{next} MERIDIAN_TRACE=1 cargo test -p meridian-raft --lib simulation::seeds::{test} -- --include-ignored"
     );
     panic!("seed {seed}: {violation}");
 }
@@ -86,6 +86,7 @@ fn seeds_that_have_found_a_bug_break_no_promise() {
 }
 
 #[test]
+#[ignore = "slow: 50 random seeds"]
 fn no_order_of_faults_breaks_a_promise() {
     if let Some(seeds) = seeds_wanted() {
         run_all(seeds);

@@ -21,6 +21,7 @@ fn broken(planted: Option<Planted>, as_wanted: impl Fn(&Violation) -> bool) -> (
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
 fn a_refused_call_that_had_an_effect_is_told_from_its_invocation_on() {
     plant(Some(Bug::RefusedAfterCommit));
     let (report, violation) = broken(None, |_| true);
@@ -48,6 +49,7 @@ fn a_refused_call_that_had_an_effect_is_told_from_its_invocation_on() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
 fn what_another_region_did_is_among_the_causes_once_it_was_told() {
     plant(Some(Bug::SwitchIgnored));
     // Other seeds break a promise before anybody has told anybody.

@@ -19,6 +19,7 @@ fn a_move_of_the_primary_keeps_every_promise_in_every_order() {
 }
 
 #[test]
+#[ignore = "slow: an exhaustive search of every scenario"]
 fn every_promise_is_kept_in_every_order() {
     for story in stories() {
         let explored = play(&story.name);
@@ -77,6 +78,7 @@ fn a_planted_bug_is_found_by_the_shortest_way() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
 fn the_way_to_a_broken_promise_is_told_step_by_step() {
     plant(Some(Bug::EpochKept));
     let broken = play(HAND_OVER).broken;

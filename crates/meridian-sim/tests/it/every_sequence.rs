@@ -38,6 +38,7 @@ fn two_operations_in_three_regions() {
 }
 
 #[test]
+#[ignore = "slow: an exhaustive search"]
 fn the_rules_of_0_3_0_violate_the_guarantees() {
     let found = counterexamples(Bound {
         rules: Rules::V4,
@@ -80,6 +81,7 @@ fn assert_found(bug: Bug, bound: Bound, guarantee: &str) -> ScenarioResult {
 macro_rules! planted {
     ($($test:ident: $bug:ident, $operations:literal, $guarantee:expr;)*) => {$(
         #[test]
+        #[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
         fn $test() {
             assert_found(Bug::$bug, Bound::new(2, $operations), $guarantee);
         }
@@ -106,6 +108,7 @@ planted! {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
 fn finds_unlimited_rotations() {
     let bound = Bound {
         earlier_rotations: 25,
@@ -115,6 +118,7 @@ fn finds_unlimited_rotations() {
 }
 
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "needs planted bugs")]
 fn finds_a_lost_import_and_so_does_the_judge_of_histories() {
     let played = assert_found(Bug::LaterImportDeleted, Bound::new(2, 3), IMPORT_STAYS);
     let violated = played.violation.map(|it| it.promise);

@@ -4,6 +4,8 @@ mod causes;
 mod every_order;
 mod every_sequence;
 mod kept;
+// A release build has no planted bugs.
+#[cfg(debug_assertions)]
 mod planted;
 mod replays;
 mod scenarios;

@@ -145,6 +145,7 @@ fn a_set_that_is_rotated_more_than_25_times() {
 
 /// Rarer than the others. This was no planted bug when the simulator found it.
 #[test]
+#[ignore = "slow: few random seeds show this bug"]
 fn a_restarted_node_that_shows_its_past() {
     let bug = Where::Rules(Bug::RestartedShowsItsPast);
     is_noticed("sessions", bug, SEEDS_MAX_RARE);
@@ -152,6 +153,7 @@ fn a_restarted_node_that_shows_its_past() {
 
 /// It shows in one run of a hundred.
 #[test]
+#[ignore = "slow: few random seeds show this bug"]
 fn a_description_that_is_staler_than_its_fault_allows() {
     let bug = Where::Ground(Planted::StalerThanAllowed);
     is_noticed("linearizable per key", bug, SEEDS_MAX_RARE);

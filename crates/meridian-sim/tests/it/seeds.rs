@@ -23,6 +23,7 @@ fn the_first_hundred_seeds_break_no_promise() {
 }
 
 #[test]
+#[ignore = "slow: 1,000 random seeds"]
 fn no_seed_breaks_a_promise_and_every_promise_is_looked_at() {
     let batch = run_all(SEEDS);
     assert_eq!(batch.never_checked(), [""; 0], "in {} seeds", batch.runs);

@@ -20,7 +20,7 @@ use serde_json::Value;
 
 use crate::kill::ledger::Ledger;
 use crate::kill::load::{Regions, done_before};
-use crate::kill::{Clients, FULL_LOAD, ONE_AT_A_TIME, judged, number, seed, under_load, verdict};
+use crate::kill::{Clients, FULL_LOAD, judged, number, seed, under_load, verdict};
 
 const CHANGING: &str = REGIONS[0];
 const OTHER: &str = REGIONS[1];
@@ -48,7 +48,6 @@ const SETTINGS: [(&str, &str); 3] = [
 
 #[tokio::test]
 async fn what_was_acknowledged_survives_changes_of_members() {
-    let _alone = ONE_AT_A_TIME.lock().await;
     let (rounds, seed) = (number("MERIDIAN_MEMBER_ROUNDS"), seed());
     let founders = [CHANGING, OTHER].map(|region| NodeName { region, id: 1 });
     let cluster = LocalCluster::new(&SETTINGS).launch(founders).await;

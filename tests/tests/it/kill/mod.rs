@@ -25,7 +25,7 @@ mod verdict;
 use std::cell::Cell;
 use std::time::Duration;
 
-use meridian_tests::{LocalCluster, REGIONS};
+use meridian_tests::{LocalCluster, REGIONS, run_alone};
 
 use crate::kill::faults::Extent;
 use crate::kill::ledger::Ledger;
@@ -50,9 +50,6 @@ const FAULT_SECONDS_DEFAULT: u64 = 60;
 
 const FAULT_PAUSE_MS_DEFAULT: u64 = 900;
 
-/// Two clusters at once would only make each other slow.
-static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
-
 /// A strike with all that follows takes a few seconds.
 const STRIKE_MAX: Duration = Duration::from_secs(20);
 
@@ -63,8 +60,9 @@ fn faults_end_within(lasts: Duration) -> Duration {
 }
 
 #[tokio::test]
+#[ignore = "slow: 30 kills under load"]
 async fn what_was_acknowledged_survives_every_kill() {
-    let _alone = ONE_AT_A_TIME.lock().await;
+    let _alone = run_alone();
     let count = number("MERIDIAN_KILLS").map_or(STRIKES_DEFAULT, |kills| kills as usize);
     let seed = seed();
     let limit = STRIKE_MAX * (count as u32 + 10);
@@ -73,8 +71,9 @@ async fn what_was_acknowledged_survives_every_kill() {
 }
 
 #[tokio::test]
+#[ignore = "slow: a minute of faults under load"]
 async fn what_was_acknowledged_survives_overlapping_faults() {
-    let _alone = ONE_AT_A_TIME.lock().await;
+    let _alone = run_alone();
     let seconds = number("MERIDIAN_FAULT_SECONDS").unwrap_or(FAULT_SECONDS_DEFAULT);
     let pause_ms = number("MERIDIAN_FAULT_PAUSE_MS").unwrap_or(FAULT_PAUSE_MS_DEFAULT);
     let extent = Extent {

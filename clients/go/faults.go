@@ -97,7 +97,8 @@ func (c *Cluster) Stale(t testing.TB, region string, by time.Duration) *Fault {
 	return c.Inject(t, object{regionOrNode(region): region, "stale": object{"by_ms": by.Milliseconds()}})
 }
 
-// SetProfile sets the replication lag: "instant", "aws-typical", "aws-worst" or "adversarial".
+// SetProfile sets the replication lag: "instant", "aws-typical", "aws-worst", "adversarial"
+// or "always-stale".
 func (c *Cluster) SetProfile(t testing.TB, name string) {
 	t.Helper()
 	c.Request(t, http.MethodPut, "/chaos/profile/"+url.PathEscape(name), nil, nil)

@@ -93,7 +93,7 @@ export class Cluster implements AsyncDisposable {
   during<T>(fault: Promise<Fault>, work: () => T | Promise<T>): Promise<T>
 
   /** Sets the replication lag. */
-  setProfile(name: 'instant' | 'aws-typical' | 'aws-worst' | 'adversarial'): Promise<unknown>
+  setProfile(name: 'instant' | 'aws-typical' | 'aws-worst' | 'adversarial' | 'always-stale'): Promise<unknown>
   /** Ends all faults. */
   heal(): Promise<unknown>
   /** Calls one of the cluster's own HTTP routes, and returns the JSON response. */

@@ -133,7 +133,7 @@ impl Cluster {
         self.request("DELETE", "/chaos/faults", None).map(drop)
     }
 
-    /// Sets the replication lag: `instant`, `aws-typical`, `aws-worst` or `adversarial`.
+    /// Sets the replication lag: `instant`, `aws-typical`, `aws-worst`, `adversarial` or `always-stale`.
     ///
     /// # Errors
     /// The profile is unknown.

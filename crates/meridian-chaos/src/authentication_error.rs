@@ -6,7 +6,7 @@ use meridian_kms::iam::SIGNATURE_MISMATCH;
 pub struct AuthenticationError {
     pub kms_code: &'static str,
     /// The code and the HTTP status at STS and IAM.
-    pub(crate) query: (&'static str, u32),
+    pub query: (&'static str, u32),
     pub message: &'static str,
 }
 

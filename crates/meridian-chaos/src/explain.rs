@@ -11,7 +11,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use meridian_kms::{Reason, ReasonKind};
+use meridian_kms::{Operation, Reason, ReasonKind};
 
 pub use evidence::{Applied, ClusterFacts, Evidence, ExpiredMaterial, RequestEnd, StaleRead};
 pub use outcome::{Cause, Certainty, Explanation, RequestOutcome};
@@ -116,7 +116,15 @@ fn stale_read(evidence: &Evidence<'_>, failure: Option<&Reason>) -> Option<Expla
     let (region, parts) = (evidence.region, parts.join(" and "));
     let text = match stale.certainty {
         Certainty::Certain => {
-            format!("{region} served a stale read, which missed a recent change to {parts}.")
+            let what = match Operation::from_name(evidence.operation) {
+                Some(it) if it.is_write() => "checked this write against stale data",
+                _ => "served a stale read",
+            };
+            let write = stale
+                .missed_write
+                .as_ref()
+                .map_or(String::new(), |it| format!(": {it}"));
+            format!("{region} {what}, which missed a recent change to {parts}{write}.")
         }
         Certainty::Possible => {
             let reason = failure.map_or(String::new(), |it| format!("{} ", it.text));
@@ -146,6 +154,7 @@ fn stale_part(fault: &Fault) -> Option<&'static str> {
         Part::SharedProperties => "the key's shared properties",
         Part::Materials => "the key material",
         Part::Grants => "a grant",
+        Part::Authorization => "the tags, aliases or grants that authorize it",
         Part::Principals => "IAM users, roles or policies",
     })
 }

@@ -19,14 +19,17 @@ pub enum Profile {
     /// Worse than AWS, and quicker to show it: lossy, repeating, reordering,
     /// flapping links, flapping views, refused calls and lost answers.
     Adversarial,
+    /// Every request sees each change late, by a fixed time.
+    AlwaysStale,
 }
 
 impl Profile {
-    pub const ALL: [Profile; 4] = [
+    pub const ALL: [Profile; 5] = [
         Profile::Instant,
         Profile::AwsTypical,
         Profile::AwsWorst,
         Profile::Adversarial,
+        Profile::AlwaysStale,
     ];
 
     /// Its name, also the beginning of its faults' IDs.
@@ -36,6 +39,7 @@ impl Profile {
             Profile::AwsTypical => "aws-typical",
             Profile::AwsWorst => "aws-worst",
             Profile::Adversarial => "adversarial",
+            Profile::AlwaysStale => "always-stale",
         }
     }
 
@@ -57,7 +61,7 @@ impl Profile {
     /// what it shows is up to twice as old. AWS documents up to an hour.
     pub fn last_usage_lag_ms(self) -> Option<i64> {
         match self {
-            Profile::Instant | Profile::Adversarial => None,
+            Profile::Instant | Profile::Adversarial | Profile::AlwaysStale => None,
             Profile::AwsTypical => Some(10 * 60_000),
             Profile::AwsWorst => Some(30 * 60_000),
         }
@@ -98,6 +102,7 @@ impl Profile {
             Profile::Instant => vec![],
             Profile::AwsTypical => vec![delay(200, Distribution::LogNormal)],
             Profile::AwsWorst => vec![delay(1_000, Distribution::Pareto)],
+            Profile::AlwaysStale => vec![delay(500, Distribution::Constant)],
             Profile::Adversarial => vec![
                 delay(200, Distribution::Normal),
                 delay(500, Distribution::Even),
@@ -115,11 +120,17 @@ impl Profile {
     }
 
     fn of_region(self, region: &str) -> Vec<Fault> {
-        let stale = |by_ms, part: Part| {
+        let stale_for = |writes, by_ms, part: Part| {
             let part = part.into();
-            let effect = Effect::Stale(Stale { by_ms, part });
+            let effect = Effect::Stale(Stale {
+                by_ms,
+                part,
+                writes,
+            });
             Fault::new("", At::Region(region.into()), effect)
         };
+        let stale = |by_ms, part| stale_for(None, by_ms, part);
+        let stale_with_writes = |by_ms, part| stale_for(Some(true), by_ms, part);
         let calls = |effect| {
             let calls = Calls {
                 region: region.into(),
@@ -175,6 +186,11 @@ impl Profile {
                     status_code: None,
                 })),
                 calls(Effect::Lose(())),
+            ],
+            Profile::AlwaysStale => vec![
+                stale_with_writes(2_000, Part::Whole),
+                stale_with_writes(4_000, Part::Authorization),
+                stale(2_000, Part::Principals),
             ],
         }
     }

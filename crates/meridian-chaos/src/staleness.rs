@@ -30,18 +30,29 @@ impl Staleness {
         self.whole_ms.is_none() && self.of_ms.is_empty()
     }
 
-    /// How old the value is whose grants are in force without their tokens, in
-    /// milliseconds; nothing for the newest.
-    pub fn of_grants_ms(&self) -> Option<u64> {
-        let of_grants = self.of_ms.get(&Part::Grants).copied();
-        of_grants.max(self.whole_ms)
+    /// How old a part is, in milliseconds, if it is older than the whole view.
+    pub fn of_part_ms(&self, part: Part) -> Option<u64> {
+        self.of_ms
+            .get(&part)
+            .copied()
+            .filter(|ms| Some(*ms) > self.whole_ms)
     }
 
-    /// The parts of the view that are older than the whole of it, in milliseconds;
-    /// not the grants, which are looked at by themselves.
+    /// The parts of the view that are older than the whole of it, in milliseconds.
     pub fn parts(&self) -> impl Iterator<Item = (Part, u64)> {
-        let parts = self.of_ms.iter().map(|(part, ms)| (*part, *ms));
-        parts.filter(|(part, ms)| *part != Part::Grants && Some(*ms) > self.whole_ms)
+        self.of_ms
+            .keys()
+            .filter_map(|part| Some((*part, self.of_part_ms(*part)?)))
+    }
+
+    /// How old the oldest part is, in milliseconds.
+    pub fn longest_ms(&self) -> u64 {
+        self.of_ms
+            .values()
+            .copied()
+            .chain(self.whole_ms)
+            .max()
+            .unwrap_or_default()
     }
 
     fn add(&mut self, fault: &Arc<Fault>) {
@@ -61,11 +72,12 @@ impl Staleness {
 }
 
 impl Faults {
-    /// How old the view is that answers a read at a node now.
+    /// How old the view is that answers a request at a node now.
     pub fn staleness(
         &self,
         region: &str,
         node: u64,
+        is_write: bool,
         now_ms: i64,
         odds: &mut dyn Odds,
     ) -> Staleness {
@@ -74,7 +86,8 @@ impl Faults {
             .there_in(region, now_ms)
             .filter(|it| it.is_at_node(region, node))
         {
-            if let Effect::Stale(_) = &fault.effect
+            if let Effect::Stale(stale) = &fault.effect
+                && (!is_write || stale.writes())
                 && fault.strikes(odds)
             {
                 odds.struck(fault);
@@ -125,11 +138,18 @@ mod tests {
             false => At::Region(place.into()),
         };
         let part = part.into();
-        fault(at, Effect::Stale(Stale { by_ms, part }))
+        fault(
+            at,
+            Effect::Stale(Stale {
+                by_ms,
+                part,
+                writes: None,
+            }),
+        )
     }
 
     fn seen(all: impl IntoIterator<Item = Fault>) -> Staleness {
-        faults(all).staleness("us-east-1", 2, 0, &mut Counting::default())
+        faults(all).staleness("us-east-1", 2, false, 0, &mut Counting::default())
     }
 
     #[test]
@@ -138,7 +158,7 @@ mod tests {
         let faults = faults([whole("us-east-1", 5), whole("us-east-1/2", 9)]);
         let mut odds = Counting::default();
         let mut lag = |node, now_ms| {
-            let staleness = faults.staleness("us-east-1", node, now_ms, &mut odds);
+            let staleness = faults.staleness("us-east-1", node, false, now_ms, &mut odds);
             staleness.whole_ms
         };
         assert_eq!((lag(1, 0), lag(2, 0), lag(2, 10)), (Some(5), Some(9), None));
@@ -150,9 +170,13 @@ mod tests {
     #[test]
     fn grants_lag_by_themselves_or_with_the_whole() {
         let grants = || stale("us-east-1", 7, Part::Grants);
-        assert_eq!(seen([grants()]).of_grants_ms(), Some(7));
+        assert_eq!(seen([grants()]).of_part_ms(Part::Grants), Some(7));
         let whole = stale("us-east-1", 9, Part::Whole);
-        assert_eq!(seen([grants(), whole]).of_grants_ms(), Some(9));
+        let both = seen([grants(), whole]);
+        assert_eq!(
+            (both.whole_ms, both.of_part_ms(Part::Grants)),
+            (Some(9), None)
+        );
     }
 
     #[test]
@@ -180,7 +204,7 @@ mod tests {
         let wanted = BTreeMap::from([(Part::Alias, 9), (Part::Tag, 7)]);
         assert_eq!((staleness.whole_ms, &staleness.of_ms), (None, &wanted));
         assert!(!staleness.is_none());
-        assert_eq!(staleness.of_grants_ms(), None);
+        assert_eq!(staleness.of_part_ms(Part::Grants), None);
         assert!(seen([stale("eu-west-1", 5, Part::Tag)]).is_none());
     }
 }

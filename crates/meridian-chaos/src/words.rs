@@ -110,6 +110,7 @@ fn field(name: &str, value: &Value) -> String {
         "by_ms" | "code" | "phase" => shown,
         "distribution" => format!("{shown} distribution"),
         "part" => format!("{shown} only"),
+        "writes" if value == true => "also writes".into(),
         "status_code" => format!("HTTP {shown}"),
         "bytes_per_s" => format!("{shown} bytes/s"),
         _ => {

@@ -24,7 +24,14 @@ const NOW_A_FLAG: [(&str, usize, &str); 4] = [
 ];
 
 /// The long flags of `chaos` that take no value.
-const SWITCHES: [&str; 5] = ["--", "--one-way", "--print", "--help", "--version"];
+const SWITCHES: [&str; 6] = [
+    "--",
+    "--one-way",
+    "--writes",
+    "--print",
+    "--help",
+    "--version",
+];
 
 /// The first argument of the old `stretch`. It comes after the region now.
 const PHASES: [&str; 3] = ["creating", "updating", "prepare"];

@@ -53,6 +53,8 @@ pub struct AppOptions {
     pub capture_output: bool,
     /// Records a trace with these plugins. A scenario that names tests installs its own otherwise.
     pub plugins: Option<Arc<Plugins>>,
+    /// The trace gets the races of the run.
+    pub finds_races: bool,
     /// With plugins: ends the command if no test starts or ends, and no test fault affects a call,
     /// for this long.
     pub stall_limit: Option<Duration>,

@@ -414,7 +414,7 @@ impl Launcher {
                 }
             }
         };
-        let before: BeforeCall = Arc::new(move |call| {
+        let before: BeforeCall = Arc::new(move |call, preview| {
             let is_application = call.invocation.as_deref() != Some(BYSTANDER);
             if let Some(missed_faults) = missed_faults.upgrade().filter(|_| is_application) {
                 missed_faults.record_request(number, call.client_port);
@@ -427,7 +427,7 @@ impl Launcher {
                     OptionFuture::from(skipper.map(|it| it.open_request(number, &call))).await;
                 held.await;
                 let mut interception = match tracer.filter(|_| is_application) {
-                    Some(tracer) => tracer.intercept(number, call).await,
+                    Some(tracer) => tracer.intercept(number, call, preview).await,
                     None => Interception::default(),
                 };
                 if let Some(request) = request {

@@ -41,6 +41,7 @@ mod missing_keys;
 mod operator;
 mod plan;
 mod planned_faults;
+pub mod races;
 mod result;
 mod role;
 mod run_time;

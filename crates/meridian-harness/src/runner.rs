@@ -329,6 +329,7 @@ impl Runner<'_> {
             files,
             plugins,
             clock.clone(),
+            self.plan.app.finds_races,
         )))
     }
 

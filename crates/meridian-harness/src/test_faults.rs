@@ -1,15 +1,20 @@
 //! Decides which attempts are in the scope of a test fault, and when it ends. The node applies it.
 
+mod hide;
+mod released_stale;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use meridian_chaos::{At, Effect, Fault, Service};
 use meridian_kms::Region;
-use meridian_node::{EmulatedClock, Injection};
+use meridian_node::{EmulatedClock, InjectedState, Injection};
 use meridian_scenario::planned_fault::{
     FaultScope, OUTAGE_ATTEMPTS, PlannedAction, PlannedFault, SDK_ATTEMPTS,
 };
 
+use crate::races::{RacePlace, Write};
 use crate::trace::TracedRequest;
 
 /// An outage ends for a client that keeps retrying, which would otherwise never finish: after so
@@ -37,6 +42,10 @@ pub(crate) struct ActiveFault {
     began: Duration,
     /// The region before that request.
     earlier_state: Option<Arc<Region>>,
+    /// What the attempts of that request have written.
+    pub hidden_writes: Vec<Arc<Write>>,
+    /// Where later requests have depended on them.
+    racing_places: BTreeSet<RacePlace>,
     /// The requests that count towards `until`, or that an outage has refused in a row.
     counted: usize,
     /// All requests that an outage has refused.
@@ -68,6 +77,8 @@ impl ActiveFault {
             is_over: false,
             began: clock.elapsed(),
             earlier_state: state,
+            hidden_writes: Vec::new(),
+            racing_places: BTreeSet::new(),
             counted: 0,
             refused: 0,
             quota_used_until: clock.elapsed(),
@@ -143,8 +154,12 @@ impl ActiveFault {
             FaultScope::Attempts(first) => is_trigger && attempt <= first,
             FaultScope::TestRequests => self.is_in_outage(request, trigger),
             FaultScope::TestReads(part) => {
-                request.reads_change(part, trigger) && !self.skips() && self.count(request)
+                released_stale::affects(request, part, trigger)
+                    && !self.skips()
+                    && self.count(request)
             }
+            // `hide_from` decides.
+            FaultScope::Races => false,
             FaultScope::SameList => {
                 request.operation == trigger.operation
                     && request.region == trigger.region
@@ -176,7 +191,13 @@ impl ActiveFault {
             self.attempts += 1;
             // Of several faults, the last one in the scenario wins.
             match fault.is_on_reads() {
-                true => injection.stale = self.earlier_state.clone().map(|it| (fault, it)),
+                true => {
+                    injection.stale = self.earlier_state.clone().map(|state| InjectedState {
+                        fault,
+                        state,
+                        missed_write: trigger.operation.clone(),
+                    })
+                }
                 false if self.for_plugin(request).is_some() => {}
                 false => injection.faults.insert(0, fault),
             }

@@ -7,13 +7,13 @@ pub(crate) mod builder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use meridian_chaos::Part;
 use meridian_kms::{KeyRef, Operation, RegionName};
 pub use meridian_node::CallDetails;
 use meridian_scenario::{Phase, TestFault};
 use serde::{Deserialize, Serialize};
 
 pub use crate::key_facts::KeyFacts;
+use crate::races::Race;
 use crate::write_effect::WriteEffect;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,6 +27,9 @@ pub struct Trace {
     pub triggers: Vec<Option<usize>>,
     /// The test runners that ran without a plugin, such as `mocha 13.0.0`.
     pub unsupported_runners: BTreeSet<String>,
+    /// Some request was not compared with every write that it could have missed.
+    #[serde(skip)]
+    pub exceeds_look_back: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -139,6 +142,15 @@ pub struct TracedRequest {
     pub attempts: Vec<Attempt>,
     /// The indexes of the test faults that it could notice.
     pub faults: Vec<usize>,
+    /// Equal where the same code sends the same operation to the same region, in every run of one build.
+    #[serde(skip)]
+    pub call_path: u64,
+    /// For a write: the later requests whose answers depend on it, in their order.
+    #[serde(skip)]
+    pub races: Vec<Race>,
+    /// Set if the test fault `hide` has changed its answer.
+    #[serde(skip)]
+    pub missed: Option<Race>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -315,22 +327,5 @@ impl TracedRequest {
         self.key
             .zip(other.key)
             .is_none_or(|(one, other)| one == other)
-    }
-
-    /// Whether it is a read whose response depends on what `write` changed in this part.
-    pub fn reads_change(&self, part: Part, write: &TracedRequest) -> bool {
-        let Some(operation) = self.kms_operation().filter(|it| !it.is_write()) else {
-            return false;
-        };
-        let depends = match part {
-            // The alias may lead to another key than the request's, as with ReEncrypt.
-            Part::Alias if self.by_alias => return self.region == write.region,
-            Part::Alias => operation == Operation::ListAliases,
-            Part::Tag => operation == Operation::ListResourceTags,
-            Part::Whole => self.key.is_some() || operation == Operation::ListKeys,
-            Part::Grants if operation == Operation::ListRetirableGrants => true,
-            _ => self.key.is_some(),
-        };
-        depends && self.region == write.region && self.may_share_key_with(write)
     }
 }

@@ -6,18 +6,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
-use meridian_kms::{KeyRef, Operation, RegionName};
+use meridian_kms::{KeyRef, Region, RegionName};
 use meridian_node::{
-    ArrivingCall, CallInterceptor, CallOutcome, EmulatedClock, Injection, Interception, TimerKind,
+    ArrivingCall, CallInterceptor, CallOutcome, EmulatedClock, Injection, Interception,
+    RequestPreview, TimerKind,
 };
 use meridian_proto::v1::fault::{At, Effect};
 use meridian_scenario::planned_fault::{FaultScope, PlannedAction, PlannedFault};
-use meridian_scenario::{CallCounter, TestFault};
+use meridian_scenario::{CallCounter, TestEffect, TestFault};
 
 use crate::app::AppEnv;
 use crate::connection::call_as_key_owner;
 use crate::key_facts::key_facts;
 use crate::operator::Operator;
+use crate::races::{RaceFinder, Write};
 use crate::test_faults::ActiveFault;
 use crate::test_runner::{Plugins, RunnerFiles, TestEvent};
 use crate::trace::builder::TraceBuilder;
@@ -40,6 +42,7 @@ struct State {
     clock: EmulatedClock,
     files: RunnerFiles,
     builder: TraceBuilder,
+    races: Option<RaceFinder>,
     /// The faults that have not begun, by their index, each with the calls that it has counted.
     waiting: BTreeMap<usize, (TestFault, CallCounter)>,
     /// Each with the number of its cluster.
@@ -68,13 +71,18 @@ impl Tracer {
         files: RunnerFiles,
         plugins: Arc<Plugins>,
         clock: EmulatedClock,
+        finds_races: bool,
     ) -> Arc<Tracer> {
+        let hides_writes = faults
+            .iter()
+            .any(|it| matches!(it.effect, TestEffect::Hide(_)));
         let mut builder = TraceBuilder::new(files.root.clone());
         builder.trace.triggers = vec![None; faults.len()];
         let state = Mutex::new(State {
             clock,
             files,
             builder,
+            races: (finds_races || hides_writes).then(RaceFinder::default),
             waiting: faults
                 .iter()
                 .map(|it| (it.clone(), CallCounter::new(PlannedFault::from(it).trigger)))
@@ -140,15 +148,20 @@ impl Tracer {
     }
 
     /// Notes a call of the application, and decides what happens to it.
-    pub async fn intercept(self: Arc<Self>, cluster: usize, call: ArrivingCall) -> Interception {
-        let (tracer, region) = (self.clone(), call.region.clone());
-        let is_write = Operation::from_name(&call.operation).is_some_and(Operation::is_write);
+    pub async fn intercept(
+        self: Arc<Self>,
+        cluster: usize,
+        call: ArrivingCall,
+        preview: Option<RequestPreview>,
+    ) -> Interception {
+        let tracer = self.clone();
+        let is_write = preview.as_ref().is_some_and(RequestPreview::is_write);
         let interceptor = self.state().clusters[&cluster].clone();
-        let state_of_region = move || interceptor.leader_state_of(&region).filter(|_| is_write);
         // A client that gives up must not cancel the changes.
         let decided = tokio::spawn(async move {
             let _changing = tracer.changing.lock().await;
-            let (attempt, injection, changes) = tracer.state().decide(cluster, &call);
+            let (attempt, injection, changes) =
+                tracer.state().decide(cluster, &call, preview.as_ref());
             tracer.carry_out(changes).await;
             (attempt, injection)
         });
@@ -156,7 +169,7 @@ impl Tracer {
             return Interception::default();
         };
         let failure = injected_failure(&injection).unwrap_or(AttemptEnd::Failed);
-        let before = state_of_region();
+        let before = is_write.then(|| interceptor.all_states());
         let issues =
             |it: &ActiveFault| it.trigger == request && it.planned.scope == FaultScope::LaterUses;
         let expires_soon = self.state().active.values().any(|it| issues(&it.0));
@@ -168,9 +181,11 @@ impl Tracer {
                 request.attempts[attempt].end =
                     outcome.map_or_else(failure, |_| AttemptEnd::Succeeded);
                 if let AttemptEnd::Succeeded | AttemptEnd::Lost(_) = request.attempts[attempt].end
-                    && let Some((before, after)) = before.zip(state_of_region())
+                    && let Some(before) = before
+                    && let Some(after) = interceptor.leader_state_of(&request.region)
                 {
-                    request.effect.add(&before, &after, request.key);
+                    let index = request.index;
+                    state.record_write(cluster, index, &before, &after);
                 }
             }
             .boxed()
@@ -219,6 +234,31 @@ impl Tracer {
 }
 
 impl State {
+    /// `before` has the states of all regions, and `after` is that of the request's region.
+    fn record_write(
+        &mut self,
+        cluster: usize,
+        index: usize,
+        before: &[Arc<Region>],
+        after: &Region,
+    ) {
+        let request = &mut self.builder.trace.requests[index];
+        if let Some(own) = before.iter().find(|it| it.name() == after.name())
+            && request.kms_operation().is_some()
+        {
+            request.effect.add(own, after, request.key);
+        }
+        let Some(races) = &mut self.races else { return };
+        let Some(write) = Write::new(request, before, after).map(Arc::new) else {
+            return;
+        };
+        for (fault, _) in self.active.values_mut().filter(|it| it.0.trigger == index) {
+            fault.hidden_writes.push(write.clone());
+        }
+        races.add_write(cluster, &request.scope, write);
+        races.retain(|scope| self.builder.is_current(scope));
+    }
+
     /// Reads the runners' new events, and ends the faults whose test or time is over.
     fn catch_up(&mut self) -> Vec<Change> {
         for event in self.files.new_events() {
@@ -266,6 +306,7 @@ impl State {
         &mut self,
         cluster: usize,
         call: &ArrivingCall,
+        preview: Option<&RequestPreview>,
     ) -> ((usize, usize), Injection, Vec<Change>) {
         let mut changes = self.catch_up();
         let index = self.builder.add_attempt(call);
@@ -278,12 +319,20 @@ impl State {
                 .and_then(|key| key_facts(&self.clusters[&cluster], &call.region, &key));
             self.builder.trace.requests[index].key_facts = facts;
             changes.extend(self.begin_faults(cluster, index));
+            if let Some((races, preview)) = self.races.as_mut().zip(preview) {
+                races.examine(cluster, &mut self.builder.trace, index, preview);
+            }
         }
         let mut injection = Injection::default();
         let requests = &mut self.builder.trace.requests;
         let (mut needs_backoff, mut times_out) = (false, false);
-        for (number, (fault, _)) in &mut self.active {
-            if !fault.apply(requests, index, &mut injection) {
+        for (number, (fault, its_cluster)) in &mut self.active {
+            let preview = preview.filter(|_| *its_cluster == cluster);
+            if let Some(race) =
+                preview.and_then(|it| fault.hide_from(requests, (index, it), &mut injection))
+            {
+                requests[index].missed = Some(race);
+            } else if !fault.apply(requests, index, &mut injection) {
                 continue;
             }
             if let Some((id, effect)) = call

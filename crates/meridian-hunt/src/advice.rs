@@ -6,6 +6,8 @@ use meridian_scenario::test_fault::{Item, OperatorAction};
 use meridian_scenario::{TestEffect, TestFault};
 
 use crate::cause::Rule;
+use crate::rules::DENIED;
+use crate::rules::longest_delay::is_longest_delay;
 use crate::verdict::Problem;
 
 const RENEW_ALL_MATERIALS: &str = "A key stops working when any of its materials expires: import old ones again with the newest ValidTo, in every region.";
@@ -16,6 +18,9 @@ pub fn advice(problem: &Problem, fault: Option<&TestFault>) -> &'static str {
     let item = problem.damage.map(|it| it.change.0);
     match (problem.cause.rule, problem.fatal.end()) {
         (Rule::Expiry, _) if fault.is_none() => RENEW_ALL_MATERIALS,
+        _ if fault.is_some_and(is_longest_delay) => {
+            "AWS's users report waits of this length: keep polling for at least as long."
+        }
         _ if item == Some(Item::MaterialsThatExpireEarly) => RENEW_ALL_MATERIALS,
         _ if item == Some(Item::EncryptionsUnderOldMaterial) => AWAIT_ROTATION,
         (Rule::ErrorHandling, AttemptEnd::Failed(_)) => {
@@ -26,6 +31,12 @@ pub fn advice(problem: &Problem, fault: Option<&TestFault>) -> &'static str {
         }
         _ if problem.hides_cause => {
             "Callers cannot tell this error from a permanent one: wrap the error of KMS, or name its code."
+        }
+        (Rule::StaleRead, end)
+            if end.code() == Some(DENIED)
+                && fault.is_some_and(|it| it.operation == Operation::CreateGrant.name()) =>
+        {
+            "A new grant takes time to apply: pass its grant token in GrantTokens."
         }
         (rule, _) => fault
             .and_then(|it| for_operation(rule, it))
@@ -40,9 +51,6 @@ fn for_operation(rule: Rule, fault: &TestFault) -> Option<&'static str> {
     };
     Some(
         match (rule, Operation::from_name(&fault.operation)?, &fault.effect) {
-            (Rule::StaleRead, CreateGrant, _) => {
-                "A new grant takes time to apply: pass its grant token in GrantTokens."
-            }
             (Rule::Damage | Rule::NotIdempotent, CreateGrant, TestEffect::Lose) => {
                 "A retry creates a second grant: set Name in CreateGrant, which makes it idempotent."
             }

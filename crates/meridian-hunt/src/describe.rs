@@ -3,10 +3,10 @@
 use meridian_chaos::{At, Effect};
 use meridian_proto::v1::Fault;
 use meridian_proto::v1::stretch::Phase;
-use meridian_scenario::test_fault::OperatorAction;
+use meridian_scenario::test_fault::{Hide, OperatorAction};
 use meridian_scenario::{TestEffect, TestFault};
 
-use crate::rules::{DENIED, INVALID_STATE, NOT_FOUND, THROTTLED};
+use crate::rules::{DENIED, NOT_FOUND, THROTTLED};
 
 pub fn sentence(faults: &[TestFault]) -> String {
     let parts: Vec<String> = faults.iter().map(describe).collect();
@@ -29,15 +29,7 @@ fn describe(fault: &TestFault) -> String {
             format!("{call} is denied for one key")
         }
         TestEffect::Refuse { code, .. } if code == NOT_FOUND => {
-            let what = if fault.operation == "RevokeGrant" {
-                "grant"
-            } else {
-                "key"
-            };
-            format!("{call} does not find its {what}")
-        }
-        TestEffect::Refuse { code, .. } if code == INVALID_STATE => {
-            format!("{call} sees the previous key state")
+            format!("{call} does not find its key")
         }
         TestEffect::Disconnect => {
             format!("{region} closes every connection, starting at {operation}")
@@ -60,8 +52,19 @@ fn describe(fault: &TestFault) -> String {
             };
             format!("{change} just before {call}")
         }
-        TestEffect::Stale(_) if fault.skip.is_some() => {
-            format!("a read misses the effect of {call} after another has seen it")
+        TestEffect::Hide(Hide {
+            from: Some(from),
+            region: there,
+        }) => {
+            let there = there
+                .as_ref()
+                .map_or(String::new(), |it| format!(" in {it}"));
+            match fault.skip {
+                Some(_) => format!(
+                    "{from}{there} misses the effect of {call} after another request has seen it"
+                ),
+                None => format!("{from}{there} does not find the effect of {call}"),
+            }
         }
         TestEffect::Refuse { code, attempts } => match (code == THROTTLED, attempts) {
             (true, 1) => format!("{call} is throttled once"),
@@ -76,7 +79,9 @@ fn describe(fault: &TestFault) -> String {
         TestEffect::Lose => format!("{call} succeeds but its response is lost"),
         TestEffect::Delay(by) => format!("{call} takes {:.1}s", by.ms() as f64 / 1_000.0),
         TestEffect::Hang => format!("{call} gets no response"),
-        TestEffect::Stale(_) => format!("the effect of {call} is not visible {}", length(fault)),
+        TestEffect::Hide(_) | TestEffect::Stale(_) => {
+            format!("the effect of {call} is not visible {}", length(fault))
+        }
         TestEffect::Fault(it) => of_cluster(&it.0, fault).unwrap_or_else(|| fault.words()),
         TestEffect::OtherClient { operation, .. } if operation == "DisableKey" => {
             format!("the key is disabled just before {call}")

@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use meridian_harness::trace::{AttemptEnd, Frame, TracedRequest};
-use meridian_scenario::Scenario;
 use meridian_scenario::writing::write_test_faults;
+use meridian_scenario::{Scenario, Span};
 use serde::Serialize;
 
 use crate::cause::Rule;
 use crate::kind::Kind;
+use crate::race::KnownRace;
 
 /// Where the files of findings go by default, in the working directory.
 const DEFAULT_DIRECTORY: &str = ".meridian-hunt";
@@ -70,6 +71,10 @@ pub struct Finding {
     pub request: String,
     /// The calls that led to it, outermost first.
     pub path: Vec<Location>,
+    /// The write that a request missed, and both answers.
+    pub race: Option<KnownRace>,
+    /// How long the application waited before it gave up under the longest delay.
+    pub waited: Option<Span>,
     /// The application's own error.
     pub failure: String,
     pub advice: &'static str,
@@ -100,6 +105,9 @@ impl Finding {
     /// Such as `fails if us-east-1 goes down at Encrypt`.
     pub fn title(&self) -> String {
         let name = &self.name;
+        if let Some(waited) = self.waited {
+            return format!("gives up after {waited} if {name}");
+        }
         match (self.kind, self.rule, self.sometimes) {
             (None, ..) => format!("without any fault, {}", self.failure),
             _ if self.hides_cause => format!("hides the cause of its error if {name}"),
@@ -179,6 +187,19 @@ impl Finding {
             .map(|it| ("test", format!("{it}{}", fixture.unwrap_or_default())));
         let error = self.kind.map(|_| ("error", self.failure.clone()));
         let mut details = vec![("call", self.call())];
+        if let Some(race) = &self.race {
+            let KnownRace {
+                request,
+                answer,
+                stale_answer,
+                ..
+            } = race;
+            details.push(("write", race.write.to_string()));
+            details.push((
+                "stale",
+                format!("{request} got {stale_answer} instead of {answer}"),
+            ));
+        }
         if self.path.len() > 1 {
             let mut steps: Vec<_> = self
                 .path

@@ -1,6 +1,6 @@
 //! Traces for tests, in a short notation.
 
-use meridian_chaos::Part;
+use meridian_harness::races::Race;
 use meridian_harness::trace::{
     Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Scope, TestOutcome, TestRecord,
     Trace, TracedRequest,
@@ -11,6 +11,7 @@ use meridian_scenario::Phase;
 use meridian_scenario::test_fault::Item;
 
 use crate::runner::Run;
+use crate::suite::{hash, is_write};
 
 pub fn run(trace: Trace) -> Run {
     Run {
@@ -55,6 +56,9 @@ pub fn trace(text: &str) -> Trace {
                 shared: has("shared"),
                 ..Scope::default()
             },
+            call_path: hash((stack, operation, place)),
+            races: Vec::new(),
+            missed: None,
             is_grpc: false,
             stack: stack.split('<').map(frame).collect(),
             region: region(place),
@@ -100,26 +104,40 @@ pub fn trace(text: &str) -> Trace {
                 .into_iter()
                 .collect(),
         });
+        add_races(&mut trace.requests);
     }
     trace
 }
 
+/// In these traces, the last request depends on every other kind of write to its key.
+fn add_races(requests: &mut [TracedRequest]) {
+    let (request, earlier) = requests.split_last_mut().expect("one was added");
+    for write in earlier.iter_mut().filter(|it| is_write(it)) {
+        if request.shares_faults_with(write)
+            && request.may_share_key_with(write)
+            && request.operation != write.operation
+        {
+            write.races.push(Race {
+                id: request.call_path,
+                request: request.index,
+                answer: "success".into(),
+                stale_answer: "NotFoundException".into(),
+            });
+        }
+    }
+}
+
 fn effect(operation: &str) -> WriteEffect {
-    let (part, item) = match operation {
-        "CreateKey" => (Part::Whole, Item::Keys),
-        "CreateAlias" | "DeleteAlias" => (Part::Alias, Item::Aliases),
-        "CreateGrant" | "RevokeGrant" => (Part::Grants, Item::Grants),
-        "ImportKeyMaterial" => (Part::Materials, Item::KeyMaterials),
-        "RotateKeyOnDemand" => (Part::SharedProperties, Item::Rotations),
+    let item = match operation {
+        "CreateKey" => Item::Keys,
+        "CreateAlias" | "DeleteAlias" => Item::Aliases,
+        "CreateGrant" | "RevokeGrant" => Item::Grants,
+        "ImportKeyMaterial" => Item::KeyMaterials,
+        "RotateKeyOnDemand" => Item::Rotations,
         _ => return WriteEffect::default(),
     };
     let is_added = !matches!(operation, "DeleteAlias" | "RevokeGrant");
     WriteEffect {
-        parts: [part].into(),
-        sent_to: (part == Part::Materials)
-            .then(|| region("eu"))
-            .into_iter()
-            .collect(),
         items: vec![ItemChange {
             item,
             name: String::new(),

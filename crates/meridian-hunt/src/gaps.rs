@@ -1,6 +1,7 @@
 //! Why a hunt leaves something untested, and what the user can do about it.
 
 use meridian_analysis::Gaps;
+use meridian_harness::races::LOOK_BACK_WRITES;
 
 use crate::kind::Kind;
 use crate::runner::Run;
@@ -65,6 +66,12 @@ pub fn of_fault_free_run(run: &Run, suite: &Suite, kinds: &[Kind]) -> Gaps {
         gaps.add(
             "a region that stops responding, because no plugin can trigger the client's timeout",
             "hunt again with --only hung-calls",
+        );
+    }
+    if run.trace.exceeds_look_back && kinds.contains(&Kind::RareStaleness) {
+        gaps.add(
+            format!("races with writes before the last {LOOK_BACK_WRITES} to a key, an alias, a list or IAM"),
+            "split the test, or run `meridian test --profile always-stale`",
         );
     }
     gaps

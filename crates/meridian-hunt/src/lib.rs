@@ -15,6 +15,7 @@ mod finding;
 mod gaps;
 mod kind;
 mod plan;
+mod race;
 #[cfg(any(test, debug_assertions))]
 mod recorded;
 mod report;

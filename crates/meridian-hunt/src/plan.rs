@@ -13,6 +13,7 @@ use meridian_scenario::{TestEffect, TestFault};
 use crate::finding::Severity;
 use crate::gaps::Reason;
 use crate::kind::{Kind, OnFailure};
+use crate::race::KnownRace;
 use crate::rules::network::{long_outage, outage};
 use crate::rules::{self, THROTTLED, Variant};
 use crate::suite::{Call, Site, Suite, TestId, by_test, hash, shape, shapes};
@@ -25,6 +26,9 @@ const SECOND_KINDS: [Kind; 5] = [
     Kind::LostResponse,
     Kind::RefusedCalls,
 ];
+
+/// How much later a fault is tried that seldom shows anything new.
+const SECONDARY_PRIORITY: u8 = 3;
 
 /// A fault at a call, which any one of the equivalent cases of its test function can try.
 #[derive(Clone)]
@@ -54,6 +58,11 @@ pub struct Candidate {
     /// Equal for the same fault on the same path, where the application makes the same requests.
     pub path: u64,
     pub client: Client,
+    /// The race that it is planned for, and the IDs of those that its last run has tested.
+    pub race: Option<KnownRace>,
+    pub tested_races: BTreeSet<u64>,
+    /// The hunt is incomplete if the fault changes no answer.
+    pub is_required: bool,
 }
 
 /// A candidate in one test.
@@ -86,6 +95,12 @@ impl Placement {
 pub struct Plan {
     pub candidates: Vec<Candidate>,
     pub kinds: Vec<Kind>,
+    /// The races of the fault-free run at which faults may begin.
+    pub races: Vec<KnownRace>,
+    /// The paths that have waited out a short lag.
+    pub waiters: BTreeSet<u64>,
+    /// The sites of those that could not get the longest delay.
+    pub untried_waiters: BTreeSet<Site>,
     index: BTreeMap<u64, usize>,
     /// The faults at lines, and those on paths, that some candidate has.
     covered: BTreeSet<u64>,
@@ -96,22 +111,18 @@ impl Plan {
         let mut plan = Plan {
             candidates: Vec::new(),
             kinds: kinds.clone(),
+            races: Vec::new(),
+            waiters: BTreeSet::new(),
+            untried_waiters: BTreeSet::new(),
             index: BTreeMap::new(),
             covered: BTreeSet::new(),
         };
         for requests in by_test(fault_free).values() {
-            for call in suite.calls(requests) {
-                let applies = |it: &&Kind| {
-                    it.applies_to_fixtures(call.request.is_from_test_code())
-                        || !suite.is_in_fixture(call.request)
-                };
-                for &kind in kinds.iter().filter(applies) {
-                    for variant in rules::variants(kind, &call, suite) {
-                        plan.add((kind, kind), variant, None, &call, suite);
-                    }
-                }
-            }
+            plan.add_test(&suite.calls(requests), suite);
         }
+        let mut distinct = BTreeSet::new();
+        plan.races
+            .retain(|it| distinct.insert((it.write.call_path, it.id)));
         // Spreads the faults over the cases. Those that combine stay together.
         for (key, &index) in &plan.index {
             let Candidate {
@@ -125,6 +136,63 @@ impl Plan {
             placements.rotate_left(usize::try_from(choice).unwrap_or_default());
         }
         plan
+    }
+
+    fn add_test(&mut self, calls: &[Call<'_>], suite: &Suite) {
+        let mut variants = Vec::new();
+        // Races are reported whichever kinds are selected.
+        let is_needed = |it: &Kind| {
+            self.kinds.contains(it) || matches!(it, Kind::StaleRead | Kind::RareStaleness)
+        };
+        for call in calls {
+            let applies = |it: &Kind| {
+                it.applies_to_fixtures(call.request.is_from_test_code())
+                    || !suite.is_in_fixture(call.request)
+            };
+            for kind in Kind::ALL.into_iter().filter(is_needed).filter(applies) {
+                let of_kind = rules::variants(kind, call, suite);
+                variants.extend(of_kind.into_iter().map(|it| (kind, it, call)));
+            }
+        }
+        // Each stale answer is tried once at each call path, by a kind that gives an error if one can.
+        let of_other_kinds = variants.iter().filter(|it| it.0 != Kind::RareStaleness);
+        let mut planned: BTreeSet<u64> = of_other_kinds
+            .filter_map(|it| Some(it.1.race.as_ref()?.id))
+            .collect();
+        for (kind, variant, call) in variants {
+            self.races.extend(variant.race.clone());
+            let is_repeat = variant
+                .race
+                .as_ref()
+                .is_some_and(|it| !planned.insert(it.id));
+            if kind != Kind::RareStaleness || !is_repeat {
+                self.add((kind, kind), variant, None, call, suite);
+            }
+        }
+    }
+
+    /// Plans another fault at the call of a candidate. A failure under it is only a warning.
+    pub fn add_rare_follow_up(
+        &mut self,
+        index: usize,
+        kind: Kind,
+        fault: TestFault,
+    ) -> &mut Candidate {
+        let first = self.candidates[index].clone();
+        let placement = Placement {
+            faults: vec![fault],
+            is_exclusive: first.placements[0].is_exclusive,
+        };
+        self.candidates.push_mut(Candidate {
+            kind,
+            fault_kinds: vec![kind],
+            placements: vec![placement],
+            state: State::Waiting,
+            is_rare: true,
+            is_required: false,
+            priority: first.priority + SECONDARY_PRIORITY,
+            ..first
+        })
     }
 
     /// `first` is the fault that has caused the call, if one has. The two are then combined faults.
@@ -161,6 +229,8 @@ impl Plan {
                 suite.signature(&request.scope.test),
             )),
         };
+        // One line can write twice, for different readers.
+        let key = variant.race.as_ref().map_or(key, |it| hash((key, it.id)));
         let placement = Placement {
             is_exclusive: request.scope.shared
                 || request.scope.test.is_none()
@@ -200,7 +270,7 @@ impl Plan {
             shares_test: (!can_share).then_some(false),
             is_rare: variant.is_rare,
             priority: repeats
-                + 3 * u8::from(variant.is_secondary || is_in_fixture)
+                + SECONDARY_PRIORITY * u8::from(variant.is_secondary || is_in_fixture)
                 + u8::from(variant.is_rare)
                 + tier,
             path: hash((
@@ -209,6 +279,9 @@ impl Plan {
                 suite.spare_regions(request),
             )),
             client: request.client.clone(),
+            race: variant.race,
+            tested_races: BTreeSet::new(),
+            is_required: !variant.is_rare,
         });
     }
 
@@ -266,7 +339,7 @@ impl Plan {
                         suite,
                     );
                 }
-                for stale in rules::lag::stale_reads(call) {
+                for stale in rules::staleness::stale_reads(call, suite) {
                     self.add(
                         (Kind::CombinedFaults, Kind::StaleRead),
                         stale,

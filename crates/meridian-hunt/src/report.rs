@@ -2,6 +2,7 @@
 
 mod json;
 mod markdown;
+mod races;
 mod sarif;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -235,8 +236,11 @@ impl Report {
             kinds.iter().map(|it| it.tried).sum(),
             kinds.iter().map(|it| it.planned).sum(),
         );
+        let races = self
+            .races_tested()
+            .map_or(String::new(), |it| format!("; {it}"));
         format!(
-            "{tried} of {} at {}, in {} and {:.0} s ({:.1} times the fault-free run)",
+            "{tried} of {} at {}, in {} and {:.0} s ({:.1} times the fault-free run){races}",
             count(planned, "fault"),
             count(self.coverage().len(), "call site"),
             count(self.runs, "run"),
@@ -247,6 +251,7 @@ impl Report {
 
     pub fn gaps(&self) -> Gaps {
         let mut gaps = self.gaps_of_plan();
+        gaps.add_all(&self.gaps_of_lag());
         gaps.add_all(&self.setup_gaps);
         gaps
     }

@@ -4,8 +4,10 @@
 pub mod contract;
 mod deadlines;
 pub mod lag;
+pub mod longest_delay;
 pub mod network;
 mod operator;
+pub mod staleness;
 
 use meridian_chaos::{At, Effect};
 use meridian_kms::RegionName;
@@ -14,11 +16,11 @@ use meridian_scenario::test_fault::ClusterFault;
 use meridian_scenario::{TestEffect, TestFault};
 
 use crate::kind::Kind;
+use crate::race::KnownRace;
 use crate::suite::{Call, Suite};
 
 pub const THROTTLED: &str = "ThrottlingException";
 pub const DENIED: &str = "AccessDeniedException";
-pub const INVALID_STATE: &str = "KMSInvalidStateException";
 pub const NOT_FOUND: &str = "NotFoundException";
 
 /// A fault for a call, and what tells it from others of its kind at the same call.
@@ -29,6 +31,8 @@ pub struct Variant {
     pub is_rare: bool,
     /// It seldom shows more than the first variant, so it is tried late.
     pub is_secondary: bool,
+    /// The race whose stale answer it gives first.
+    pub race: Option<KnownRace>,
 }
 
 impl Variant {
@@ -38,11 +42,19 @@ impl Variant {
             fault,
             is_rare: false,
             is_secondary: false,
+            race: None,
         }
     }
 
     pub fn rare_if(self, is_rare: bool) -> Variant {
         Variant { is_rare, ..self }
+    }
+
+    pub fn for_race(self, race: KnownRace) -> Variant {
+        Variant {
+            race: Some(race),
+            ..self
+        }
     }
 
     pub fn secondary(self) -> Variant {
@@ -55,7 +67,8 @@ impl Variant {
 
 pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     match kind {
-        Kind::StaleRead => lag::stale_reads(call),
+        Kind::StaleRead => staleness::stale_reads(call, suite),
+        Kind::RareStaleness => staleness::rare_staleness(call, suite),
         Kind::Deadlines => deadlines::deadlines(call, suite),
         _ if call.request.kms_operation().is_none() => Vec::new(),
         Kind::RegionsDown => network::regions_down(call, suite),
@@ -64,8 +77,7 @@ pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
         Kind::RefusedCalls => one(call, refuse(THROTTLED, 1)),
         Kind::SlowCalls => one(call, TestEffect::Delay(network::SLOW_CALL)),
         Kind::HungCalls => one(call, TestEffect::Hang),
-        Kind::ReplicationLag => lag::replication_lag(call),
-        Kind::RareStaleness => lag::rare_staleness(call),
+        Kind::ReplicationLag => lag::replication_lag(call, suite),
         Kind::Rotations => operator::rotations(call),
         Kind::OperatorChanges => operator::changes(call, suite),
         Kind::DisabledKeys => operator::disabled_keys(call, suite),

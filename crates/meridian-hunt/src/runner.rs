@@ -93,6 +93,7 @@ impl<'a> Runner<'a> {
     ) -> anyhow::Result<Runner<'a>> {
         let mut plan = plan.clone();
         plan.app.plugins = Some(Arc::new(Plugins::install(plan.command()).await?));
+        plan.app.finds_races = true;
         Ok(Runner {
             began: Instant::now(),
             plan,

@@ -8,6 +8,7 @@ use meridian_scenario::{TestEffect, TestFault};
 
 use crate::kind::{Kind, OnFailure};
 use crate::plan::{Candidate, State};
+use crate::rules::longest_delay::is_longest_delay;
 use crate::runner::Run;
 use crate::suite::TestId;
 
@@ -50,7 +51,7 @@ pub fn delay_of(fault: &TestFault) -> Duration {
         (TestEffect::Delay(by), _) => Some(*by),
         (TestEffect::Refuse { .. }, _) => None,
         // It is planned only where its time is skipped.
-        _ if fault.is_timed_outage() => None,
+        _ if fault.is_timed_outage() || is_longest_delay(fault) => None,
         (_, None) => fault.lasting,
         (_, Some(_)) => None,
     };

@@ -3,6 +3,7 @@
 mod cached_errors;
 mod control;
 mod fault_free_run;
+mod lag;
 mod record;
 #[cfg(test)]
 mod scripted;
@@ -455,6 +456,7 @@ impl Search<'_> {
                     self.settle_shared(trial, &evidence, &verdict)
                 }
                 Verdict::Problem(problem) => {
+                    self.note_tested_races(trial, &evidence);
                     self.plan_follow_ups(trial, &evidence, Some(&problem));
                     suspects.push((trial, *problem));
                 }

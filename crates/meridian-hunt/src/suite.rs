@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
+use meridian_harness::races::Race;
 use meridian_harness::trace::{AttemptEnd, Frame, Trace, TracedRequest};
 use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
+
+use crate::race::KnownRace;
 
 /// The ID of a test. Nothing stands for the command as a whole.
 pub type TestId = Option<String>;
@@ -42,6 +45,8 @@ pub struct Call<'a> {
     pub site: Site,
     pub earlier: &'a [&'a TracedRequest],
     later: &'a [&'a TracedRequest],
+    /// All requests of the test.
+    all: &'a [&'a TracedRequest],
     /// As [`TestFault::call`].
     number: usize,
 }
@@ -85,6 +90,23 @@ impl<'a> Call<'a> {
         let request = self.request;
         self.same_phase()
             .filter(move |it| request.is_from_test_code() || it.may_share_call_with(request))
+    }
+
+    /// The races of this write, each with the request that depends on it.
+    pub fn races(&self) -> impl Iterator<Item = (&'a Race, &'a TracedRequest)> + use<'a> {
+        let all = self.all;
+        self.request.races.iter().filter_map(move |race| {
+            let position = all.binary_search_by_key(&race.request, |it| it.index);
+            Some((race, all[position.ok()?]))
+        })
+    }
+
+    pub fn first_race_of_each_region(&self, suite: &Suite) -> impl Iterator<Item = KnownRace> {
+        let mut regions = BTreeSet::new();
+        let firsts = self
+            .races()
+            .filter(move |(_, request)| regions.insert(&request.region));
+        firsts.map(move |race| KnownRace::new(self.request, race, suite))
     }
 
     pub fn succeeded(&self) -> bool {
@@ -374,7 +396,7 @@ impl Suite {
         let mut body = requests.iter().filter(|it| !self.is_in_fixture(it));
         let runs_application = body.any(|it| !it.is_from_test_code());
         let (mut numbers, mut per_site) = (HashMap::new(), BTreeMap::new());
-        let mut calls = Vec::new();
+        let (mut calls, mut race_ids) = (Vec::new(), BTreeSet::new());
         for (index, &request) in requests.iter().enumerate() {
             let scope = &request.scope;
             let mut count = |function: Option<String>| {
@@ -400,13 +422,16 @@ impl Suite {
                 .entry((site.clone(), &request.stack, &request.region))
                 .or_default();
             *seen += 1;
-            if *seen <= CALLS_PER_SITE {
+            let known_races = race_ids.len();
+            race_ids.extend(request.races.iter().map(|it| it.id));
+            if *seen <= CALLS_PER_SITE || race_ids.len() > known_races {
                 let later = &requests[index + 1..requests.len().min(index + CONTEXT_REQUESTS)];
                 calls.push(Call {
                     request,
                     site,
                     earlier,
                     later,
+                    all: requests,
                     number,
                 });
             }

@@ -5,16 +5,18 @@ pub mod error_text;
 mod failed_test;
 mod harm;
 mod id;
+mod races;
 mod rule;
 
 use meridian_harness::trace::{Category, Frame, TestOutcome, TracedRequest};
 use meridian_scenario::planned_fault::SDK_ATTEMPTS;
 use meridian_scenario::test_fault::Item;
-use meridian_scenario::{Phase, TestEffect, TestFault};
+use meridian_scenario::{Phase, Span, TestEffect, TestFault};
 
 use crate::cause::{Cause, Rule};
 use crate::finding::Severity;
 use crate::kind::{Kind, OnFailure, Properties};
+use crate::race::KnownRace;
 use crate::rules::lag::hides_while_active;
 use crate::runner::Run;
 use crate::suite::Suite;
@@ -70,6 +72,9 @@ pub struct Problem {
     pub is_direct: bool,
     /// How many requests to the fatal one's region noticed the blamed fault, up to that one.
     pub noticed: usize,
+    pub race: Option<KnownRace>,
+    /// How long the application waited before it gave up under the longest delay.
+    pub waited: Option<Span>,
 }
 
 /// One test in one run.
@@ -237,7 +242,7 @@ impl<'a> Evidence<'a> {
         in_fixture: bool,
         error: String,
     ) -> Problem {
-        let trigger = self.trigger_request(blamed);
+        let trigger = self.request_for_id(blamed);
         let frame = self.suite.frame(fatal);
         let action = match self.faults[blamed].effect {
             TestEffect::Operator(action) if rule != Rule::Rotation => Some(format!("{action:?}")),
@@ -273,6 +278,8 @@ impl<'a> Evidence<'a> {
             error,
             is_direct: false,
             noticed: 0,
+            race: self.race_of(blamed, fatal),
+            waited: self.waited(blamed),
         }
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use meridian_chaos::explain;
 use meridian_kms::{KeyRef, RegionName};
 use serde::Serialize;
 
@@ -114,7 +115,13 @@ impl<'a> Causes<'a> {
                 concerned.contains(region)
             }
             HistoryEvent::FaultEnded { .. } | HistoryEvent::Healed { .. } => false,
-            HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } => false,
+            // The explanation of a stale answer names the write that it missed.
+            HistoryEvent::Outcome { call, outcome, .. } => {
+                let explanation = outcome.explanation.as_ref();
+                self.past.last().and_then(HistoryEvent::call) == Some(*call)
+                    && explanation.is_some_and(|it| it.cause == explain::Cause::StaleRead)
+            }
+            HistoryEvent::OtherRequest { .. } => false,
             _ if seen.call().is_some_and(|call| !self.has_effect(call)) => false,
             _ => of_key && self.regions_of(seen).any(|it| concerned.contains(&it)),
         }

@@ -173,6 +173,7 @@ impl Region {
 
     fn carry_out(&mut self, entry: &Entry) -> CommitResult {
         self.step(entry.leader);
+        self.set_last_change(&entry.change);
         self.record_skipped_time(entry.skipped_ms.unwrap_or(0));
         self.advance_to(entry.at);
         match &entry.change {

@@ -394,7 +394,9 @@ impl TestRegion {
             attestation_root: self.attestation_root.as_ref(),
             answers: &answers,
             effects: PlanEffects {
-                spread_grants: self.spread_grants.as_ref(),
+                authorizing: self.spread_grants.as_ref(),
+                newest: self.spread_grants.as_ref().and(Some(&self.region)),
+                is_preview: false,
                 tokens_expire_after_ms: self.tokens_expire_after_ms,
                 rotation_takes_ms: self.rotation_takes_ms,
             },

@@ -13,6 +13,7 @@
 //! | Topic | Start with |
 //! |---|---|
 //! | a rotation | `ops/rotate_key_on_demand.rs`, then `key_set.rs` and `region/rotation_end.rs` |
+//! | a stale answer | `preview.rs`, then `region/older_view.rs` and `region/write_delta.rs` |
 //! | an IAM or STS request | `iam/plan.rs`; a web identity token: `iam/web_identity.rs` |
 //! | a restart with a seed file | `region/seeded.rs` |
 //! | an external key store | `planning/external.rs` encrypts with KMS's own material and returns a request for the proxy; the node plans again with the response |
@@ -42,6 +43,7 @@ mod page;
 mod plan;
 mod planning;
 pub mod planted;
+mod preview;
 mod principal_arn;
 mod reason;
 mod region;
@@ -73,11 +75,12 @@ pub use ops::get_parameters_for_import::{lacks_wrapping_key, wrapping_key_needed
 pub use ops::replicate_key::is_of_unknown_region;
 pub use ops::rotate_key_on_demand::ROTATION_TAKES_MS;
 pub use plan::Plan;
+pub use preview::Answer;
 pub use principal_arn::is_grant_principal;
 pub use reason::{Reason, ReasonDetail, ReasonKind};
 pub use region::{
     Feed, OlderPart, Position, Region, RegionClock, SeedDigest, SeedStep, Seeded, Standing, Use,
-    WATCH_KEY_SET,
+    WATCH_KEY_SET, WriteDelta,
 };
 pub use replication::about::About;
 pub use replication::fact::{Fact, FactError, SharedFact};

@@ -16,6 +16,7 @@ mod forgotten;
 mod history;
 mod key_set_state;
 pub mod key_stores;
+mod last_change;
 mod last_usage;
 mod migration;
 mod older_view;
@@ -25,6 +26,7 @@ mod rotation_blockers;
 pub mod rotation_end;
 mod seeded;
 mod shared_policies;
+mod write_delta;
 
 use std::sync::Arc;
 
@@ -39,6 +41,7 @@ use crate::time::Timestamp;
 use crate::vec_map::VecMap;
 
 use history::History;
+use last_change::LastChange;
 
 pub use clock::RegionClock;
 pub use feed::{Due, FactKind, Feed, GREETING};
@@ -48,6 +51,7 @@ pub use last_usage::Use;
 pub use older_view::OlderPart;
 pub use peer::{Peer, Standing};
 pub use seeded::{SeedDigest, SeedStep, Seeded};
+pub use write_delta::WriteDelta;
 
 /// Everything that one region has agreed on.
 #[derive(Clone, PartialEq, Eq)]
@@ -74,6 +78,7 @@ pub struct Region {
     rotations_due: imbl::OrdSet<(Timestamp, KeyRef)>,
     /// The default, except while an entry of an earlier release is applied.
     rules: Rules,
+    last_change: LastChange,
 }
 
 impl Region {
@@ -98,6 +103,7 @@ impl Region {
             deadlines: Default::default(),
             rotations_due: Default::default(),
             rules: Rules::default(),
+            last_change: LastChange::default(),
         }
     }
 

@@ -51,7 +51,7 @@ pub use config::node_config::{Fsync, NodeConfig, Peer, TlsFiles};
 pub use config::overrides::NodeOverrides;
 pub use config::xks::XksSettings;
 pub use disk::lock::{DataInUse, DataLock};
-pub use faults::injection::Injection;
+pub use faults::injection::{InjectedState, Injection};
 pub use http::console::WebConsole;
 pub use http::replays::Replays;
 pub use meridian_api::{AllowedOrigin, OtherServices, RequestRecord};
@@ -71,6 +71,7 @@ pub use routing::interception::{
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,
 };
+pub use serving::request_preview::RequestPreview;
 pub use serving::wrapping_keys::SpareWrappingKeys;
 pub use snapshot::Snapshot;
 pub use time::emulated_clock::EmulatedClock;

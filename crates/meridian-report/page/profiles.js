@@ -1,7 +1,7 @@
 // Profiles: sets of faults that belong together.
 
 /** From no faults to many. */
-export const PROFILES = ["instant", "aws-typical", "aws-worst", "adversarial"];
+export const PROFILES = ["instant", "aws-typical", "aws-worst", "adversarial", "always-stale"];
 
 /** The profile that a fault belongs to: its ID is the name of the profile and a number. */
 export function profile({ id }) {

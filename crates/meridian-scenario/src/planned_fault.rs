@@ -7,7 +7,7 @@ use meridian_proto::v1::{Calls, Delay, Fault, Link, Refuse, Stale};
 
 use crate::nth_call::NthCall;
 use crate::span::Span;
-use crate::test_fault::{OperatorAction, TestEffect, TestFault, Until};
+use crate::test_fault::{Hide, OperatorAction, TestEffect, TestFault, Until};
 
 /// The lag of a stale read without an end. No read sees a state from before its fault.
 const UNLIMITED_LAG_MS: u64 = 3_600_000;
@@ -39,6 +39,8 @@ pub struct PlannedFault {
     pub scope: FaultScope,
     /// The requests in scope that it spares at first.
     pub skip: usize,
+    /// Narrows the scope `Races`.
+    pub hide: Option<Hide>,
     pub end: FaultEnd,
 }
 
@@ -62,6 +64,8 @@ pub enum FaultScope {
     TestRequests,
     /// The test's reads of what the trigger changed in this part.
     TestReads(Part),
+    /// The test's requests whose answer depends on the trigger.
+    Races,
     /// The first attempts of the trigger.
     Attempts(usize),
     /// The test's lists from the same code as the trigger, with their later pages.
@@ -132,6 +136,17 @@ impl From<&TestFault> for PlannedFault {
                 FaultScope::TestRequests,
             )
         };
+        let stale = |region, part: Part, writes| {
+            let by_ms = fault
+                .lasting
+                .map_or(UNLIMITED_LAG_MS, |it| it.ms().unsigned_abs());
+            let stale = Stale {
+                by_ms,
+                part: part.into(),
+                writes,
+            };
+            inject(At::Region(region), Effect::Stale(stale))
+        };
         let (action, scope) = match fault.effect.clone() {
             TestEffect::Refuse { code, attempts } => on_trigger(refuse(&code), attempts),
             TestEffect::Lose => on_trigger(Effect::Lose(()), 1),
@@ -180,17 +195,16 @@ impl From<&TestFault> for PlannedFault {
             }
             TestEffect::Operator(action) => (PlannedAction::Operator(action), FaultScope::Cluster),
             TestEffect::Idle(time) => (PlannedAction::Idle(time), FaultScope::Attempts(1)),
-            TestEffect::Stale(part) => {
-                let by_ms = fault
-                    .lasting
-                    .map_or(UNLIMITED_LAG_MS, |it| it.ms().unsigned_abs());
-                let stale = Effect::Stale(Stale {
-                    by_ms,
-                    part: part.0.into(),
-                });
+            TestEffect::Stale(part) => (
+                stale(calls.region, part.0, None),
+                FaultScope::TestReads(part.0),
+            ),
+            TestEffect::Hide(hide) => {
+                let operation = hide.from.as_deref().and_then(Operation::from_name);
+                let writes = operation.is_some_and(Operation::is_write).then_some(true);
                 (
-                    inject(At::Region(calls.region), stale),
-                    FaultScope::TestReads(part.0),
+                    stale(hide.region.unwrap_or(calls.region), Part::Whole, writes),
+                    FaultScope::Races,
                 )
             }
             TestEffect::Fault(it) => (PlannedAction::Inject(it.0), FaultScope::Cluster),
@@ -208,6 +222,10 @@ impl From<&TestFault> for PlannedFault {
             },
             scope,
             skip: fault.skip.unwrap_or_default(),
+            hide: match &fault.effect {
+                TestEffect::Hide(it) => Some(it.clone()),
+                _ => None,
+            },
             end: FaultEnd {
                 on_check: matches!(fault.effect, TestEffect::Hold(_)),
                 attempts: match fault.effect {

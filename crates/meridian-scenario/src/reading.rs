@@ -14,7 +14,9 @@ use crate::action::{Action, Probe};
 use crate::condition::Condition;
 use crate::key_name::KeyName;
 use crate::key_version::{SCENARIO_FIELDS, VERSION_WITH_SHARED_KEYS};
-use crate::scenario::{Scenario, VERSION, VERSION_WITH_AUDITS, VERSION_WITH_TESTS};
+use crate::scenario::{
+    Scenario, VERSION, VERSION_WITH_AUDITS, VERSION_WITH_RACES, VERSION_WITH_TESTS,
+};
 use crate::seed::Seed;
 use crate::span::Span;
 use crate::step::Trigger;
@@ -171,11 +173,12 @@ fn check_version_and_size(root: &Node) -> Result<(), Error> {
             VERSION_WITH_TESTS,
             VERSION_WITH_SHARED_KEYS,
             VERSION_WITH_AUDITS,
+            VERSION_WITH_RACES,
         ]
         .contains(&version)
     {
         let what = format!(
-            "unsupported version {version}; this release reads version {VERSION}, version {VERSION_WITH_TESTS}, version {VERSION_WITH_SHARED_KEYS} and version {VERSION_WITH_AUDITS}"
+            "unsupported version {version}; this release reads version {VERSION}, version {VERSION_WITH_TESTS}, version {VERSION_WITH_SHARED_KEYS}, version {VERSION_WITH_AUDITS} and version {VERSION_WITH_RACES}"
         );
         return Err(root.error_at(&["version"], what));
     }

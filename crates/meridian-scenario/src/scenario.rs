@@ -22,11 +22,14 @@ pub const VERSION_WITH_TESTS: u32 = 3;
 /// The version that adds the checks of what a rotation leaves behind, and the steps that empty a service's caches.
 pub(crate) const VERSION_WITH_AUDITS: u32 = 5;
 
+/// The version that adds the test fault `hide`.
+pub(crate) const VERSION_WITH_RACES: u32 = 6;
+
 /// A scenario: a timeline of KMS calls, faults and checks that runs against a cluster.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// The format version: 1, 3, 4 or 5. Each adds to the one before.
+    /// The format version: 1, 3, 4, 5 or 6. Each adds to the one before.
     pub version: u32,
     /// The name shown in reports: lowercase letters, digits and hyphens.
     pub name: String,
@@ -146,6 +149,8 @@ pub enum Lags {
     AwsWorst,
     /// Worse than AWS: lossy links, failed requests and lost responses.
     Adversarial,
+    /// Every request, also a write, sees each change two seconds late.
+    AlwaysStale,
 }
 
 impl From<Lags> for Profile {
@@ -155,6 +160,7 @@ impl From<Lags> for Profile {
             Lags::AwsTypical => Profile::AwsTypical,
             Lags::AwsWorst => Profile::AwsWorst,
             Lags::Adversarial => Profile::Adversarial,
+            Lags::AlwaysStale => Profile::AlwaysStale,
         }
     }
 }
@@ -166,6 +172,7 @@ impl From<Profile> for Lags {
             Profile::AwsTypical => Lags::AwsTypical,
             Profile::AwsWorst => Lags::AwsWorst,
             Profile::Adversarial => Lags::Adversarial,
+            Profile::AlwaysStale => Lags::AlwaysStale,
         }
     }
 }

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::fault_syntax::{ShortAction, ShortFault};
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
-use crate::scenario::{VERSION_WITH_AUDITS, VERSION_WITH_TESTS};
+use crate::scenario::{VERSION_WITH_AUDITS, VERSION_WITH_RACES, VERSION_WITH_TESTS};
 use crate::span::Span;
 
 /// A fault that starts at one call of one test. `meridian hunt` writes these for its findings.
@@ -37,14 +37,15 @@ pub struct TestFault {
     pub call: usize,
     /// The effect of the fault.
     pub effect: TestEffect,
-    /// With `stale`, `hold` or `fault`: ends the fault after a number of requests.
+    /// With `hide`, `stale`, `hold` or `fault`: ends the fault after a number of requests.
     pub until: Option<Until>,
-    /// With `stale`, `hold` or `fault`: ends the fault after this time. With `refuse` (version 4): the
+    /// With `hide`, `stale`, `hold` or `fault`: ends the fault after this time. With `refuse` (version 4): the
     /// same, but not during the first five attempts. An outage (version 5) then also outlasts retries, up to
     /// 2,000 attempts.
     #[serde(rename = "for")]
     pub lasting: Option<Span>,
     /// With `stale`: this many reads see the change before the first one misses it. Needs version 4.
+    /// With `hide`, it counts distinct call paths and errors instead of requests.
     pub skip: Option<usize>,
     /// Fails the run unless the test's body has added this many items on balance, such as
     /// `{grants: 0}`. Needs version 4.
@@ -180,6 +181,26 @@ pub enum TestEffect {
     /// request. A call that then sends no request adds to `stale_cache_hits`. Needs version 5, and Python
     /// or Node.js.
     Idle(Span),
+    /// The effect of this call is not visible to the test's later requests. Only a request whose answer
+    /// then differs is affected, and counts for `skip` and `until`. Needs version 6.
+    Hide(Hide),
+}
+
+/// The requests that miss a write.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Hide {
+    /// An operation, which may be a write. Default: all reads.
+    pub from: Option<String>,
+    /// Their region. Default: that of the hidden call.
+    pub region: Option<String>,
+}
+
+impl TestEffect {
+    /// Whether the test's requests are answered from an older state.
+    pub fn is_stale(&self) -> bool {
+        matches!(self, TestEffect::Stale(_) | TestEffect::Hide(_))
+    }
 }
 
 /// What an operator does to a key.
@@ -302,6 +323,9 @@ impl TestFault {
 
     /// The first version of scenarios that can have it.
     pub fn version(&self) -> u32 {
+        if let TestEffect::Hide(_) = self.effect {
+            return VERSION_WITH_RACES;
+        }
         let mut items = self
             .adds
             .iter()
@@ -351,6 +375,7 @@ impl TestFault {
             | TestEffect::ShortPages
             | TestEffect::Quota
             | TestEffect::Expire => name_of(&self.effect),
+            TestEffect::Hide(it) => format!("hide from {}", it.from.as_deref().unwrap_or("reads")),
             TestEffect::Hold(region) => format!("hold {region}"),
             TestEffect::Operator(action) => name_of(action),
             TestEffect::Idle(span) => format!("idle {span}"),

@@ -4,7 +4,7 @@
 //! final, who has to be asked first, how often is a plan repeated? [`serve`] decides that at the
 //! node that the client has called, [`serve_at_leader`] at the leader, and [`serve_iam`] for IAM and
 //! STS. They also decide how long a write waits for other regions. [`view_of`] says which state a
-//! read of a given age sees.
+//! request of a given age sees, and [`stale_answer()`] whether that changes its answer.
 //!
 //! They call a [`KmsNode`] or an [`IamNode`], which is a real one or a simulated one. So the
 //! simulator tests the same code that a real node runs.
@@ -17,7 +17,7 @@ mod leader;
 mod node;
 mod other_regions;
 mod race;
-mod stale_read;
+mod stale_answer;
 pub mod time_limits;
 mod view;
 
@@ -29,5 +29,5 @@ pub use error::CallError;
 pub use iam::serve_iam;
 pub use leader::barrier;
 pub use node::{Attempt, IamNode, IamResult, KmsNode, Leader, Link, Member, NotCommitted, Peers};
-pub use stale_read::{confirm_stale_read, possible_stale_read};
-pub use view::{Views, spread_grants, view_of};
+pub use stale_answer::{StaleAnswer, stale_answer};
+pub use view::{PastStates, RequestView, Views, view_of};

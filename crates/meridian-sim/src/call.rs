@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use meridian_chaos::explain::StaleRead;
 use meridian_chaos::{CallEffects, Effect, Service, Stage, Staleness, call_key_names};
-use meridian_kms::{AccountId, Consistency, Request, Response};
+use meridian_kms::{AccountId, Consistency, KmsError, Request, Response};
 use meridian_serving::{CallError, pass_on, refusal_by_fault};
 
 use crate::event::Event;
@@ -25,6 +26,8 @@ pub(crate) struct Call {
     may_lag: bool,
     /// How old the view is that answers it.
     pub(crate) staleness: Staleness,
+    /// Set if that view has changed its answer.
+    pub(crate) stale_read: Option<StaleRead>,
     pub(crate) effects: CallEffects,
     pub(crate) stage: Stage,
     pub(crate) ended: Option<CallResult>,
@@ -44,6 +47,7 @@ impl World {
             account: None,
             may_lag: false,
             staleness: Staleness::default(),
+            stale_read: None,
             effects: CallEffects::default(),
             stage: Stage::Arrived,
             ended: None,
@@ -159,14 +163,27 @@ impl World {
         if let Some(call) = self.calls.get_mut(&id) {
             call.staleness = staleness.clone();
         }
+        if self.calls[&id].request.operation().is_write()
+            && let Some(error) = self.note_stale_answer(id)
+        {
+            return self.call_served(id, Err(error.into()));
+        }
         self.serve_client(id, staleness);
     }
 
-    /// A read that began while a fault had reads answered from an older view sees one, if the fault
+    /// Notes the cause if staleness changes a call's answer. Returns the older state's error, if any.
+    fn note_stale_answer(&mut self, id: u64) -> Option<KmsError> {
+        let stale = self.stale_answer(self.calls.get(&id)?)?;
+        self.calls.get_mut(&id)?.stale_read = Some(stale.cause);
+        stale.error
+    }
+
+    /// A request that began while a fault had reads answered from an older view sees one, if the fault
     /// strikes.
     fn staleness(&mut self, id: u64) -> Staleness {
         let call = &self.calls[&id];
         let (region, node) = (call.region, call.node);
+        let is_write = call.request.operation().is_write();
         if !call.may_lag || !self.groups[region].nodes[node].caught_up {
             return Staleness::default();
         }
@@ -177,11 +194,19 @@ impl World {
         };
         let (name, number) = (self.names[region].as_str(), node as u64 + 1);
         self.faults
-            .staleness(name, number, self.now_ms, &mut chance)
+            .staleness(name, number, is_write, self.now_ms, &mut chance)
     }
 
     /// The node has an answer.
     pub(crate) fn call_served(&mut self, id: u64, answer: CallResult) {
+        let is_read = self
+            .calls
+            .get(&id)
+            .is_some_and(|it| !it.request.operation().is_write());
+        // Only a history shows the cause.
+        if is_read && self.judge.keeps_history() {
+            self.note_stale_answer(id);
+        }
         let Some(call) = self.calls.get_mut(&id) else {
             return;
         };

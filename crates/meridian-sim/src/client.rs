@@ -198,7 +198,7 @@ impl World {
             true => None,
             false => self.as_of_ms(region, node),
         };
-        if as_of_ms.is_some() {
+        if as_of_ms.is_some() || operation.is_write() {
             self.let_lag(call);
         }
         self.log.note(

@@ -236,6 +236,8 @@ fn effect(dice: &mut Dice, effect: Effect) -> Effect {
                 true => Part::Whole.into(),
                 false => (*dice.pick(&PARTS)).into(),
             },
+            // Drawing it would change the run of every saved random seed.
+            writes: None,
         }),
         Effect::Refuse(_) => Effect::Refuse(Refuse {
             code: dice.pick(&CODES).name().to_owned(),

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use meridian_chaos::explain::{Applied, ClusterFacts, Evidence, RequestEnd, explain};
 use meridian_chaos::request_key;
 use meridian_judge::history::HistoryEvent;
-use meridian_serving::possible_stale_read;
 
 use crate::call::CallResult;
 use crate::planning::caller;
@@ -26,14 +25,10 @@ impl World {
             Some(Err(error)) => error.request_end(),
         };
         let (caller, group) = (caller(call.account), &self.groups[call.region]);
-        // Planning again to be certain would consume random numbers, and so change the run.
-        let views = (end != RequestEnd::Succeeded).then(|| self.views(call.region, call.node));
-        let stale_read = views
-            .and_then(|it| possible_stale_read(&it, &call.staleness, (&caller, &call.request)));
         let applied = Applied {
             effects: call.effects.clone(),
             stage: call.stage,
-            stale_read,
+            stale_read: call.stale_read.clone(),
             waited_for_leader: false,
         };
         let mut cluster = ClusterFacts {

@@ -2,10 +2,11 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::{Arc, LazyLock};
 
 use meridian_chaos::Staleness;
-use meridian_crypto::key_needed;
+use meridian_crypto::{SeededEntropy, key_needed};
 use meridian_kms::iam::{IamError, QueryContext, QueryPlan, QueryRequest};
 use meridian_kms::identity::Known;
 use meridian_kms::wrapping_key_needed;
@@ -13,9 +14,9 @@ use meridian_kms::{
     AccountId, Authority, Caller, Chosen, Context, KeyRef, KmsError, Plan, PlanAnswers,
     PlanEffects, PreflightAnswer, Region, Request, Response, Wrapping,
 };
-use meridian_serving::{Views, spread_grants, view_of};
+use meridian_serving::{PastStates, RequestView, StaleAnswer, Views, stale_answer, view_of};
 
-use crate::call::ACCOUNT;
+use crate::call::{ACCOUNT, Call};
 use crate::event::PeerQuestion;
 use crate::planted::Planted;
 use crate::world::{Chance, World};
@@ -69,6 +70,19 @@ impl Views for AppliedView<'_> {
     }
 }
 
+impl PastStates for AppliedView<'_> {
+    fn indexes_since(&self, lag_ms: u64) -> Range<usize> {
+        let group = &self.world.groups[self.region];
+        let newest = group.nodes[self.node].applied.min(group.log.len());
+        let older = self.world.applied_before(self.region, self.node, lag_ms);
+        older.unwrap_or(newest) + 1..newest + 1
+    }
+
+    fn state(&self, index: usize) -> Arc<Region> {
+        self.up_to(index)
+    }
+}
+
 impl World {
     /// A read, answered by a node at once.
     pub(crate) fn answer_now(
@@ -94,15 +108,40 @@ impl World {
         }
     }
 
-    /// The states that a node can read from.
-    pub(crate) fn views(&self, region: usize, node: usize) -> impl Views {
-        AppliedView {
-            world: self,
-            region,
-            node,
-            goes_back: false,
-            only: None,
+    /// The answer of a call, if its staleness changes that. This draws none of the run's random numbers.
+    pub(crate) fn stale_answer(&self, call: &Call) -> Option<StaleAnswer> {
+        if call.staleness.is_none() {
+            return None;
         }
+        let (group, caller) = (&self.groups[call.region], caller(call.account));
+        let views = AppliedView {
+            world: self,
+            region: call.region,
+            node: call.node,
+            goes_back: false,
+            only: only_key(group.view(call.node), caller.account, &call.request),
+        };
+        let preview = |view: &RequestView| {
+            view.state.preview(&mut Context {
+                caller: &caller,
+                authority: Authority::Open,
+                principals: None,
+                request: &call.request,
+                chosen: None,
+                vault: &group.vault,
+                entropy: &mut SeededEntropy::new(0),
+                now: group.clock(call.node, self.now_ms),
+                regions: &self.names,
+                wrapping: Wrapping {
+                    key: None,
+                    unwrap: &wrapping::unwrap,
+                },
+                attestation_root: None,
+                answers: &PlanAnswers::default(),
+                effects: view.effects(),
+            })
+        };
+        stale_answer(&views, &call.staleness, (&caller, &call.request), &preview)
     }
 
     pub(crate) fn plan(
@@ -128,15 +167,14 @@ impl World {
                 ),
             },
         };
-        let view = view_of(&views, staleness);
-        let grants = spread_grants(&views, staleness);
+        let view = view_of(&views, staleness, (&caller(account), request));
         let asked = Surroundings {
             place: (region, node),
             account,
             answers,
-            grants: grants.as_deref(),
+            effects: view.effects(),
         };
-        self.in_context(asked, request, |cx| view.plan(cx))
+        self.in_context(asked, request, |cx| view.state.plan(cx))
     }
 
     /// Plans a request of a seed file, which no policy decides about.
@@ -153,7 +191,7 @@ impl World {
             place,
             account: Some(account),
             answers,
-            grants: None,
+            effects: PlanEffects::default(),
         };
         self.in_context(surroundings, request, |cx| {
             cx.authority = Authority::Operator;
@@ -209,7 +247,7 @@ impl World {
             place: (region, node),
             account: other_account(&asked.question.key),
             answers: &PlanAnswers::default(),
-            grants: None,
+            effects: PlanEffects::default(),
         };
         self.in_context(surroundings, &asked.request, |cx| {
             view.answer_to(cx, &asked.question)
@@ -222,7 +260,7 @@ impl World {
             place: (region, node),
             account,
             answers,
-            grants,
+            effects,
         }: Surroundings<'_>,
         request: &Request,
         plan: impl FnOnce(&mut Context<'_>) -> T,
@@ -272,9 +310,9 @@ impl World {
             attestation_root: None,
             answers,
             effects: PlanEffects {
-                spread_grants: grants,
                 tokens_expire_after_ms,
                 rotation_takes_ms,
+                ..effects
             },
         };
         plan(&mut cx)
@@ -306,7 +344,7 @@ struct Surroundings<'a> {
     place: (usize, usize),
     account: Option<AccountId>,
     answers: &'a PlanAnswers,
-    grants: Option<&'a Region>,
+    effects: PlanEffects<'a>,
 }
 
 /// Who calls: the client that all are, or the root of another account.

@@ -10,6 +10,7 @@ pub fn summary(profile: Profile) -> &'static str {
         Profile::AwsTypical => "usual AWS lag; a new replica takes 2-10s, a rotation 20-60s",
         Profile::AwsWorst => "worst-case AWS lag; replicas, rotations and grants take minutes",
         Profile::Adversarial => "lossy and flapping links, stale reads, throttling and timeouts",
+        Profile::AlwaysStale => "every request, also a write, sees each change 2s late",
     }
 }
 

@@ -275,7 +275,7 @@ class Cluster:
         return self.fault(**_region_or_node(region), stale={"by_ms": by_ms})
 
     def set_profile(self, name: str) -> None:
-        """Sets the replication lag: `instant`, `aws-typical`, `aws-worst` or `adversarial`."""
+        """Sets the lag: `instant`, `aws-typical`, `aws-worst`, `adversarial` or `always-stale`."""
         self.request("PUT", f"/chaos/profile/{quote(name, safe='')}")
 
     def heal(self) -> None:

@@ -48,11 +48,13 @@ pub struct Applied {
     pub waited_for_leader: bool,
 }
 
-/// Without these faults, a read would have had another result.
+/// Without these faults, a request would have had another result.
 #[derive(Clone, Debug)]
 pub struct StaleRead {
     pub faults: Vec<Arc<Fault>>,
     pub certainty: Certainty,
+    /// Such as `CreateAlias`, if it is known.
+    pub missed_write: Option<String>,
 }
 
 /// Key material that a fault has expired.

@@ -1,6 +1,7 @@
 //! Joins the events of test runners with the calls that reach the cluster.
 
 use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -206,7 +207,14 @@ impl TraceBuilder {
             }
         }
         let index = self.trace.requests.len();
-        self.last_of_test.insert(scope.test.clone(), index);
+        let previous = self.last_of_test.insert(scope.test.clone(), index);
+        let mut call_path = DefaultHasher::new();
+        (&stack, &call.operation, call.region.as_str()).hash(&mut call_path);
+        // The test and the preceding operation stand in for unknown lines.
+        if stack.is_empty() {
+            let previous = previous.map(|it| &self.trace.requests[it].operation);
+            (&scope.test, previous).hash(&mut call_path);
+        }
         self.trace.requests.push(TracedRequest {
             index,
             scope,
@@ -223,6 +231,9 @@ impl TraceBuilder {
             target_region: call.target_region.clone(),
             attempts: Vec::new(),
             faults: Vec::new(),
+            call_path: call_path.finish(),
+            races: Vec::new(),
+            missed: None,
         });
         index
     }

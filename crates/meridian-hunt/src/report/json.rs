@@ -35,6 +35,7 @@ impl Report {
             "notes": self.notes,
             "failing_tests": self.failing_tests,
             "kinds": self.kinds(),
+            "races": self.races(),
             "sites": sites.collect::<Vec<_>>(),
             "cases": self.cases(fail_on),
             "not_tried": self.not_tried_names(),

@@ -49,6 +49,7 @@ impl Search<'_> {
                 false => State::Failed(problem.severity),
             };
             finding.kind = Some(candidate.kind);
+            finding.race = finding.race.or_else(|| candidate.race.clone());
         }
         finding.sometimes = sometimes;
         // An error replaces a warning with the same cause.
@@ -158,6 +159,8 @@ impl Search<'_> {
             error,
             is_direct: true,
             noticed: 0,
+            race: None,
+            waited: None,
         };
         let finding = Finding {
             name: "no fault at all".into(),
@@ -196,6 +199,8 @@ impl Search<'_> {
                 .rev()
                 .map(Location::from)
                 .collect(),
+            race: problem.race.clone(),
+            waited: problem.waited,
             silent: problem.is_silent,
             aliases: aliases().filter(|it| **it != id).cloned().collect(),
             request: request_words(&problem.fatal),

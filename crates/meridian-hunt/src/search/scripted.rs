@@ -197,6 +197,15 @@ fn apply(
     pending: &mut Vec<TracedRequest>,
 ) -> Option<String> {
     let end = match &fault.effect {
+        TestEffect::Hide(hide) if hide.from.is_some() => {
+            let mut later = pending.iter_mut().rev();
+            let stale = later.find(|it| Some(&it.operation) == hide.from.as_ref())?;
+            if matches!(reaction, Reaction::Raises | Reaction::Swallows) {
+                stale.attempts[0].end = AttemptEnd::Failed("NotFoundException".into());
+                stale.effect = WriteEffect::default();
+            }
+            return stale.end().code().map(str::to_owned);
+        }
         TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => {
             AttemptEnd::Refused(code.clone())
         }

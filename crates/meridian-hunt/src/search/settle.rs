@@ -5,10 +5,10 @@ use meridian_harness::trace::{AttemptEnd, TracedRequest};
 use super::Search;
 use crate::cause::Rule;
 use crate::finding::Severity;
-use crate::gaps::{NOT_REACHED, OUTLASTED, SKIPPED, TEST_TIMEOUT, UNNOTICED};
+use crate::gaps::{NOT_REACHED, OUTLASTED, SKIPPED, TEST_TIMEOUT};
 use crate::kind::{Kind, OnFailure};
 use crate::plan::State;
-use crate::rules::lag::extend;
+use crate::rules::longest_delay::is_longest_delay;
 use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::{Evidence, Problem, Verdict};
@@ -60,10 +60,19 @@ impl Search<'_> {
         verdict: &Verdict,
         was_alone: bool,
     ) {
+        let has_watched_keys = evidence.run.has_watched_keys;
+        let all_began = (0..evidence.faults.len()).all(|it| evidence.trigger(it).is_some());
         match verdict {
             Verdict::TestSkipped => return self.set_state(trial, State::NotTried(SKIPPED)),
             Verdict::Outlasted => return self.skip_lasting_faults(trial),
-            Verdict::Unnoticed => return self.extend_fault(trial, evidence.run.has_watched_keys),
+            Verdict::Unnoticed => return self.retry_unnoticed_lag(trial, has_watched_keys),
+            Verdict::Survived if all_began && !self.note_tested_races(trial, evidence) => {
+                return self.retry_unnoticed_lag(trial, has_watched_keys);
+            }
+            Verdict::Survived => self.plan_longest_delay(trial, evidence),
+            Verdict::TestTimedOut if is_longest_delay(&evidence.faults[0]) => {
+                return self.drop_longest_delay(trial);
+            }
             _ => {}
         }
         if let Verdict::TestTimedOut = verdict {
@@ -133,23 +142,6 @@ impl Search<'_> {
                 it.state = State::NotTried(OUTLASTED);
             }
         }
-    }
-
-    /// The application may have slept for a fixed time, or waited on a stream, which no trace has.
-    fn extend_fault(&self, trial: &Trial, has_watched_keys: bool) {
-        let candidate = &mut self.progress.borrow_mut().plan.candidates[trial.0[0].candidate];
-        candidate.state = match candidate.placements[0]
-            .faults
-            .last_mut()
-            .is_some_and(extend)
-        {
-            true => State::Waiting,
-            false if has_watched_keys => State::Survived,
-            false if candidate.is_rare || !candidate.kind.properties().follows.is_empty() => {
-                State::Dropped
-            }
-            false => State::NotTried(UNNOTICED),
-        };
     }
 
     /// A test that passes although its application swallowed an error may just not check enough, so

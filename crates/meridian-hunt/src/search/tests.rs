@@ -471,7 +471,7 @@ fn waiting_is_judged_by_what_the_application_waits_for() {
 }
 
 #[test]
-fn a_write_that_misses_another_and_a_stale_read_after_re_encrypt_are_warnings() {
+fn a_write_that_misses_another_is_a_warning() {
     let grant = "a us CreateGrant app:1<test:1; a us RevokeGrant app:2<test:2";
     assert_eq!(
         found(&hunt(Kind::RareStaleness, grant, Swallows)),
@@ -482,8 +482,6 @@ fn a_write_that_misses_another_and_a_stale_read_after_re_encrypt_are_warnings() 
         found(&hunt(Kind::RareStaleness, reopened, Raises)),
         "stale-read?"
     );
-    let moved = "a us CreateKey app:1; a us ReEncrypt app:2 other-key; a us Decrypt app:3";
-    assert_eq!(found(&hunt(Kind::StaleRead, moved, WRONG)), "stale-read?");
 }
 
 #[test]

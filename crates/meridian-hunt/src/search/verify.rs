@@ -10,7 +10,8 @@ use crate::cause::Rule;
 use crate::finding::Severity;
 use crate::gaps::{HALVING_UNFINISHED, NOT_REPEATED, UNCONFIRMED};
 use crate::plan::State;
-use crate::rules::lag::STALE_READS;
+use crate::rules::longest_delay::is_longest_delay;
+use crate::rules::staleness::STALE_READS;
 use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::{Problem, Verdict};
@@ -214,6 +215,7 @@ fn shrink(trial: &Trial, problem: &Problem) -> Option<Trial> {
     let outlasts_its_end = matches!(&fault.effect, TestEffect::Fault(it)
         if matches!(it.0.effect, Some(Effect::Delay(_) | Effect::SlowReplicas(_))));
     if outlasts_its_end
+        || is_longest_delay(fault)
         || matches!(fault.effect, TestEffect::Refuse { .. })
         || !(1..=STALE_READS).contains(&problem.noticed)
     {

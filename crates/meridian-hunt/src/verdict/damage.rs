@@ -26,7 +26,7 @@ fn excess(change: (Item, bool)) -> Option<Severity> {
 impl Evidence<'_> {
     /// For a test that passes.
     pub(super) fn silent_damage(&self, fault: usize) -> Option<Problem> {
-        let trigger = self.trigger_request(fault);
+        let trigger = self.request_for_id(fault);
         let test = trigger.scope.test.as_deref();
         let returned = test.and_then(|it| self.run.trace.tests.get(it)?.returned);
         if self.properties(fault).changes_state

@@ -1,7 +1,6 @@
 //! Finds the request that made a test fail, and the fault that is responsible.
 
 use meridian_harness::trace::{AttemptEnd, Category, TestFailure, TracedRequest};
-use meridian_scenario::TestEffect;
 
 use super::Evidence;
 use super::error_text::{category, is_crash, named_in_error};
@@ -32,7 +31,7 @@ impl<'a> FailedTest<'a> {
     ) -> Self {
         let named = named_in_error(requests, &error);
         let unhandled = last_unhandled(requests, evidence.suite);
-        let is_stale = |it: usize| matches!(evidence.faults[it].effect, TestEffect::Stale(_));
+        let is_stale = |it: usize| evidence.faults[it].effect.is_stale();
         let stale_read = requests[1..]
             .iter()
             .find(|it| evidence.fault_of(it).is_some_and(is_stale));

@@ -41,9 +41,7 @@ impl Evidence<'_> {
             // A retry would create a second key.
             AfterRetry(_) if test.passes_error_on && is_unretried && has_new_key => Rule::GivesUp,
             AfterRetry(_) if test.passes_error_on && is_unretried => Rule::NoRetries,
-            Is(_) if has_failed_over && matches!(effect, TestEffect::Stale(_)) => {
-                Rule::ErrorHandling
-            }
+            Is(_) if has_failed_over && effect.is_stale() => Rule::ErrorHandling,
             Is(_) if is_blocked && (test.was_stopped || test.is_named && !is_broken) => {
                 Rule::Undecided
             }
@@ -74,7 +72,9 @@ impl Evidence<'_> {
                 let is_at_old_primary = trigger.key_facts.as_ref()?.primary == test.fatal.region;
                 (is_at_old_primary && self.is_rejected(test.fatal)).then_some(Severity::Error)
             }
-            TestEffect::Stale(_) if test.category == Some(Category::Assertion) => {
+            TestEffect::Hide(_) | TestEffect::Stale(_)
+                if test.category == Some(Category::Assertion) =>
+            {
                 let mut since = test
                     .requests
                     .iter()

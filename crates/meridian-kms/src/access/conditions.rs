@@ -73,7 +73,10 @@ impl<'r> Said<'r, '_> {
                 request.tag_keys.iter().map(Cow::from).collect()
             }
             _ if key.starts_with("aws:resourcetag/") => {
-                let tags = self.key.into_iter().flat_map(|it| &it.tags);
+                let tags = self
+                    .key
+                    .into_iter()
+                    .flat_map(|it| &self.cx.authorizing(it).tags);
                 named(tags, "aws:ResourceTag/", key)
             }
             (_, request) => {
@@ -87,7 +90,10 @@ impl<'r> Said<'r, '_> {
     fn of_kms(&self, key: &str) -> Values<'r> {
         match (key, self.cx.request) {
             ("kms:resourcealiases", _) => {
-                let aliases = self.key.into_iter().flat_map(|it| &it.aliases);
+                let aliases = self
+                    .key
+                    .into_iter()
+                    .flat_map(|it| &self.cx.authorizing(it).aliases);
                 aliases.map(|alias| alias.as_str().into()).collect()
             }
             ("kms:grantoperations", Request::CreateGrant(request)) => {

@@ -26,14 +26,15 @@ impl Key {
                 });
             if given { naming } else { Naming::Not }
         };
-        let Some(older) = cx.effects.spread_grants else {
-            return strongest(self.grants.values().map(gives));
+        let spread = cx.authorizing(self).grants.values().map(gives);
+        let Some(newest) = cx.effects.newest else {
+            return strongest(spread);
         };
-        let older = older.key(&self.key).into_iter();
-        let spread = older.flat_map(|key| key.grants.values()).map(gives);
         let tokens = grant_token::named(cx);
         let shown = tokens.iter().filter(|(key, _)| *key == self.key);
-        let shown = shown.filter_map(|(_, id)| self.grants.get(id)).map(gives);
+        let shown = shown
+            .filter_map(|(key, id)| newest.grant(key, *id))
+            .map(gives);
         strongest(spread.chain(shown))
     }
 }

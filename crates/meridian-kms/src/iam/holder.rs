@@ -115,7 +115,7 @@ fn of_user(
     if !key.active || token.is_some() {
         return Some(Holder::Refused(TokenError::Invalid));
     }
-    Some(Holder::Known(as_caller(account, user)))
+    Some(Holder::Known(as_caller(account, user, Some(access_key_id))))
 }
 
 /// The caller of an access key that the seed file gives to `principal`. `changed` returns an account
@@ -138,7 +138,7 @@ pub fn seeded_caller(
         }
         // A user can have been renamed.
         if matches!(principal.kind, PrincipalKind::User { .. }) && owner.arn != principal.arn {
-            return Ok(as_caller(id, owner));
+            return Ok(as_caller(id, owner, None));
         }
     }
     Ok(Caller {
@@ -151,7 +151,7 @@ pub fn seeded_caller(
     })
 }
 
-fn as_caller(account: AccountId, user: &Entity) -> Caller {
+fn as_caller(account: AccountId, user: &Entity, access_key_id: Option<&str>) -> Caller {
     Caller {
         account,
         principal: user.arn.clone(),
@@ -160,6 +160,7 @@ fn as_caller(account: AccountId, user: &Entity) -> Caller {
         client: Default::default(),
         issued: Some(Box::new(Issued {
             id: user.id.clone(),
+            access_key_id: access_key_id.map(str::to_owned),
             ..Issued::default()
         })),
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::time::Timestamp;
 
 /// What a credential of IAM or STS says about its holder besides the name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Issued {
     /// The unique ID: of a user, or of a role with the name of the session.
     pub id: String,
@@ -34,4 +34,8 @@ pub struct Issued {
     /// Whether the holder has all cluster permissions, as a test run has on its own clusters.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub owns_cluster: bool,
+    /// The long-term access key that IAM has created. Only the process that has authenticated the
+    /// request knows it.
+    #[serde(skip)]
+    pub access_key_id: Option<String>,
 }

@@ -78,7 +78,7 @@ pub fn plan(
     let (mut generated, mut public_key) = (None, None);
     // A cluster is played by the vault; an external key manager encrypts what
     // KMS has encrypted before.
-    if origin != Origin::External {
+    if origin != Origin::External && !cx.effects.is_preview {
         let (id, material) = match chosen.and_then(|chosen| chosen.material) {
             Some(seeded) => (Vault::seeded_material_id(&key.id, &seeded), seeded),
             None => {

@@ -66,6 +66,12 @@ pub(crate) fn generate(
     context: &BTreeMap<String, String>,
     spec: KeySpec,
 ) -> Result<DataKeyPair, KmsError> {
+    // No answer of a preview shows the pair, so a quick one stands in for it.
+    let spec = if cx.effects.is_preview {
+        KeySpec::EccNistP256
+    } else {
+        spec
+    };
     let pair = Material::generate_for(spec, cx.entropy);
     let private = pair.to_pkcs8().ok_or_else(internal)?;
     let public = pair.public_key_der().ok_or_else(internal)?.to_vec();

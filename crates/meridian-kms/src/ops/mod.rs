@@ -62,7 +62,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::KmsError;
 use crate::region::Region;
-use crate::request::{Context, Halt, Planned, Request, Response};
+use crate::request::{Context, Halt, Operation, Planned, Request, Response};
 
 macro_rules! define_dispatch {
     (
@@ -72,6 +72,14 @@ macro_rules! define_dispatch {
         /// What a client's request changes.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub enum RequestChange { $($w_op($w_mod::Change),)* }
+
+        impl RequestChange {
+            pub(crate) fn operation(&self) -> Operation {
+                match self {
+                    $(RequestChange::$w_op(_) => Operation::$w_op,)*
+                }
+            }
+        }
 
         /// Plans a request by its operation.
         pub(crate) fn plan(

@@ -35,8 +35,13 @@ pub fn plan(
         (Some(token), None, None) => {
             let (key, grant) = grant_token::open(cx, token)?;
             let gone = || KmsError::bare(ErrorCode::InvalidGrantTokenException);
-            let found = region.grant(&key, grant).ok_or_else(gone)?;
+            // A token works before its grant is visible.
+            let newest = cx.effects.newest.unwrap_or(region);
+            let found = newest.grant(&key, grant).ok_or_else(gone)?;
             allow(region, cx, &key, found)?;
+            if region.grant(&key, grant).is_none() {
+                return Ok(Planned::Reply(RetireGrantResponse {}));
+            }
             (key, grant)
         }
         (None, Some(key_id), Some(grant_id)) => {

@@ -28,9 +28,13 @@ pub fn plan(
         message,
     )?;
     cryptography::stop_dry_run(request.dry_run)?;
-    let signature = asymmetric::open(cx, key)?
-        .sign(algorithm, message_type, message)
-        .map_err(|_| internal())?;
+    let private_key = asymmetric::open(cx, key)?;
+    let signature = match cx.effects.is_preview {
+        true => Vec::new(),
+        false => private_key
+            .sign(algorithm, message_type, message)
+            .map_err(|_| internal())?,
+    };
     Ok(SignResponse {
         key_id: cryptography::arn(&key.key, region.name()),
         signature: Some(signature.into()),

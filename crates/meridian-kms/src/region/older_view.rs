@@ -1,8 +1,6 @@
 //! A view of a region in which one property is older than the rest, as a system
-//! shows it whose parts spread by themselves. For reads only: no such value was
+//! shows it whose parts spread by themselves. No such value was
 //! ever agreed on.
-
-use std::sync::Arc;
 
 use crate::arn::KeyRef;
 use crate::key::Key;
@@ -12,7 +10,7 @@ use crate::region::Region;
 pub enum OlderPart {
     /// Enabled, disabled, waiting to be deleted.
     KeyState,
-    /// Where aliases lead.
+    /// The aliases that lead to the key.
     Alias,
     Tag,
     /// Key policies.
@@ -21,16 +19,12 @@ pub enum OlderPart {
     SharedProperties,
     /// The bytes that are here.
     Materials,
-    /// Grants. Which of them are in force is another question
-    /// ([`PlanEffects::spread_grants`](crate::PlanEffects)).
     Grants,
-    /// What IAM has changed.
-    Principals,
 }
 
 impl Region {
-    /// This region without its other keys. For a read of one key, [`Region::with_older`] and
-    /// [`Region::advance_to`] then cost the same however many keys have changed.
+    /// This region without its other keys. For a read of one key,
+    /// [`Region::advance_to`] then costs the same however many keys have changed.
     pub fn with_only(&self, key: &KeyRef) -> Region {
         let mut view = self.clone();
         view.keys.clear();
@@ -49,32 +43,36 @@ impl Region {
         self
     }
 
-    /// This region, but for one part as it was in an older value. Keys that did
-    /// not exist then are as they are; keys that are gone stay gone.
-    pub fn with_older(&self, older: &Region, part: OlderPart) -> Region {
-        let mut view = self.clone();
-        if part == OlderPart::Alias {
-            *view.aliases_mut() = older.aliases().clone();
-            return view;
-        }
-        if part == OlderPart::Principals {
-            view.be_told_accounts_of(older);
-            return view;
-        }
-        for key in self.difference(older).changed {
-            if let Some(old) = older.key(&key.key) {
-                let mut mixed = Key::clone(key);
-                set_back(&mut mixed, old, part);
-                view.show(Arc::new(mixed));
-            }
-        }
-        view
+    /// This view with aliases that lead where they do in another state.
+    pub fn with_aliases_of(mut self, other: &Region) -> Region {
+        self.aliases = other.aliases.clone();
+        self
+    }
+
+    /// Gives one part of a key in this view the value that it had. If that is unknown, the key
+    /// loses only what no key is created with.
+    pub fn set_back(&mut self, key: &KeyRef, old: Option<&Key>, part: OlderPart) {
+        self.edit_key(key, |key| match (old, part) {
+            (Some(old), _) => set_back(key, old, part),
+            (None, OlderPart::Alias) => key.aliases.clear(),
+            (None, OlderPart::Grants) => key.grants.clear(),
+            (None, _) => {}
+        });
+    }
+
+    /// True if both states hold all that requests read in the same memory. This takes constant time.
+    pub fn shares_all_data_with(&self, other: &Region) -> bool {
+        self.keys.ptr_eq(&other.keys)
+            && self.aliases.ptr_eq(&other.aliases)
+            && self.uses.ptr_eq(&other.uses)
+            && self.accounts.ptr_eq(&other.accounts)
+            && self.key_stores().ptr_eq(other.key_stores())
     }
 }
 
 fn set_back(key: &mut Key, old: &Key, part: OlderPart) {
     match part {
-        OlderPart::Alias | OlderPart::Principals => {}
+        OlderPart::Alias => key.aliases = old.aliases.clone(),
         OlderPart::KeyState => {
             key.enabled = old.enabled;
             key.deletion = old.deletion;
@@ -111,7 +109,13 @@ mod tests {
         us.import(&key, 2, "NEW_KEY_MATERIAL").unwrap();
         let created = us.create();
         let (reference, created) = (us.reference(&key), us.reference(&created));
-        let view = |part| us.region.with_older(&older, part);
+        let view = |part| {
+            let mut view = us.region.clone();
+            for key in [&reference, &created] {
+                view.set_back(key, older.key(key).map(AsRef::as_ref), part);
+            }
+            view
+        };
         let seen = |part| {
             let view = view(part);
             let key = view.key(&reference).unwrap();
@@ -133,7 +137,7 @@ mod tests {
         let mut us = TestRegion::new("us-east-1");
         us.create();
         let older = us.region.clone();
-        let view = us.region.with_older(&older, OlderPart::Alias);
+        let view = us.region.clone().with_aliases_of(&older);
         assert_eq!(view.aliases(), older.aliases());
     }
 }

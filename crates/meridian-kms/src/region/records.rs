@@ -101,6 +101,7 @@ impl Region {
             deadlines: _,
             rotations_due: _,
             rules: _,
+            last_change: _,
         } = self;
         let own = self.own();
         if earlier.is_none_or(|earlier| earlier.own() != own) {

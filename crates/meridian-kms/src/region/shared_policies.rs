@@ -82,7 +82,10 @@ mod tests {
             us.region = region.clone();
             us.encrypt(&key.arn(region.name()), "text").is_ok()
         };
-        let view = newest.with_older(&older, OlderPart::Policy);
+        let mut view = newest.clone();
+        for (id, key) in older.keys() {
+            view.set_back(id, Some(key), OlderPart::Policy);
+        }
         assert!(!may_encrypt(&view, shared));
         for region in [&newest, &restarted] {
             assert!(may_encrypt(region, shared));

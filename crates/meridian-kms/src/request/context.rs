@@ -5,6 +5,7 @@ use zeroize::Zeroizing;
 
 use crate::arn::{KeyId, RegionName};
 use crate::identity::Known;
+use crate::key::Key;
 use crate::region::Region;
 use crate::request::{
     Authority, Caller, Halt, Inquiry, PreflightAnswer, ProxyExchange, ProxyQuestion, Request,
@@ -69,9 +70,12 @@ pub struct PlanAnswers {
 /// What faults do to planning, and the time that things take.
 #[derive(Clone, Copy, Default)]
 pub struct PlanEffects<'a> {
-    /// An older value of the region, if grants spread slowly: who uses a grant that it does
-    /// not have has to show its token.
-    pub spread_grants: Option<&'a Region>,
+    /// The state whose tags, aliases and grants authorize the request, if it is older than the rest.
+    pub authorizing: Option<&'a Region>,
+    /// The true state, if the request sees an older one. A grant token finds its grant there.
+    pub newest: Option<&'a Region>,
+    /// Only the kind of answer matters, so slow keys and signatures are not generated.
+    pub is_preview: bool,
     /// Import tokens older than this, in milliseconds, count as expired.
     pub tokens_expire_after_ms: Option<u64>,
     /// How long a rotation on demand takes, in milliseconds.
@@ -86,6 +90,12 @@ pub struct Chosen {
 }
 
 impl<'a> Context<'a> {
+    /// The copy of a key whose tags, aliases and grants authorize the request.
+    pub(crate) fn authorizing<'k>(&'k self, key: &'k Key) -> &'k Key {
+        let older = self.effects.authorizing.and_then(|it| it.key(&key.key));
+        older.map_or(key, |it| it)
+    }
+
     /// What a proxy said to this question, once it has been asked.
     pub(crate) fn ask(&self, question: ProxyQuestion) -> Result<&'a ProxyExchange, Halt> {
         let mut told = self.answers.proxies.iter();

@@ -192,9 +192,9 @@ impl ActiveFaults {
     }
 
     /// How old the view is that answers a read at a node now.
-    pub fn staleness(&self, region: &str, node: u64) -> Staleness {
+    pub fn staleness(&self, region: &str, node: u64, is_write: bool) -> Staleness {
         self.ask(Staleness::default(), |faults, now, odds| {
-            faults.staleness(region, node, now, odds)
+            faults.staleness(region, node, is_write, now, odds)
         })
     }
 

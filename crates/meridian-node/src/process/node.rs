@@ -310,6 +310,7 @@ async fn start_raft(
         process.audit.clone(),
         faults.clock.clone(),
     );
+    let history = machine.history.clone();
     let mut group = group_config(config, process);
     (group.memory, group.on_lost_log) = (memory, on_lost_log);
     group.quiescence = directory
@@ -331,7 +332,10 @@ async fn start_raft(
     if !directory.is_in_process() {
         clock = clock.compared();
     }
-    let (view, states) = (View::new(published, clock), generation.states.clone());
+    let (view, states) = (
+        View::new(published, history, clock),
+        generation.states.clone(),
+    );
     let node = RaftNode::new(group, view, directory.clone(), faults.clone(), states);
     if directory.is_in_process() {
         directory.set_local(&config.peer_listen, &node.group);

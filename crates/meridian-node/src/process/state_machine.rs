@@ -13,6 +13,7 @@ use crate::audit::audit_log::AuditLog;
 use crate::recorder::Recorder;
 use crate::routing::generation::Generation;
 use crate::state::region_states::RegionStates;
+use crate::state::state_history::{PastState, StateHistory};
 use crate::time::emulated_clock::EmulatedClock;
 
 /// Applies committed entries and publishes each new value of the region.
@@ -24,6 +25,7 @@ pub struct RegionMachine {
     audit: Option<Arc<AuditLog>>,
     clock: EmulatedClock,
     is_in_process: bool,
+    pub history: StateHistory,
 }
 
 impl RegionMachine {
@@ -49,6 +51,7 @@ impl RegionMachine {
             audit,
             clock,
             is_in_process: generation.directory.is_in_process(),
+            history: StateHistory::default(),
         };
         (machine, published)
     }
@@ -76,8 +79,14 @@ impl Machine for RegionMachine {
             // Without this committed entry the node would disagree with the others, so it has to
             // stop.
             let apply_to = |region: &mut Region| {
-                log_entry::apply(region, &bytes)
-                    .unwrap_or_else(|error| panic!("log entry {index} cannot be read: {error}"))
+                let outcome = log_entry::apply(region, &bytes)
+                    .unwrap_or_else(|error| panic!("log entry {index} cannot be read: {error}"));
+                self.history.record(|| PastState {
+                    at_ms: self.clock.elapsed_ms(),
+                    log_index: index,
+                    region: Arc::new(region.clone()),
+                });
+                outcome
             };
             if self.recorder.is_none() && self.audit.is_none() {
                 return apply_to(&mut self.region);
@@ -154,6 +163,7 @@ mod tests {
         let states = Arc::new(RegionStates::default());
         states.add(&Arc::new(region.clone()));
         [(); 2].map(|()| RegionMachine {
+            history: StateHistory::default(),
             region: region.clone(),
             view: watch::Sender::new(Arc::new(region.clone())),
             states: states.clone(),

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use meridian_api::CallError;
 use meridian_chaos::Faults;
-use meridian_chaos::explain::RequestOutcome;
+use meridian_chaos::explain::{Cause, Certainty, RequestOutcome};
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 use meridian_kms::{Caller, KeyRef, KmsArn, Operation, RegionName, Request, Response};
 use meridian_raft::NodeId;
@@ -88,7 +88,7 @@ impl Recorder {
             until.unwrap_or(now_ms)
         });
         // An injected state can be of any age.
-        let is_injected_stale = injection.stale.is_some();
+        let is_injected_stale = injection.stale.is_some() && !operation.is_write();
         let as_of_ms = if is_injected_stale { Some(0) } else { as_of_ms };
         let invoked = Invoked {
             at_ms: now_ms,
@@ -126,7 +126,11 @@ impl Recorder {
 }
 
 impl OpenCall {
-    pub fn record_outcome(&self, outcome: &RequestOutcome) {
+    pub fn record_outcome(&mut self, outcome: &RequestOutcome) {
+        // A write that fails on stale data never reaches the region.
+        let explanation = outcome.explanation.as_ref();
+        self.refused |= explanation
+            .is_some_and(|it| it.cause == Cause::StaleRead && it.certainty == Certainty::Certain);
         if !outcome.is_empty() {
             self.recorder.state().write_outcome(self.call, outcome);
         }

@@ -15,6 +15,7 @@ use zeroize::Zeroizing;
 use crate::faults::injection::Injection;
 use crate::recorder::request_facts::key_of;
 use crate::routing::local_region::LocalRegion;
+use crate::serving::request_preview::{AnyRequest, RequestPreview};
 use crate::time::emulated_clock::EmulatedClock;
 
 /// A client's call that a region is about to get.
@@ -77,8 +78,10 @@ pub struct Interception {
     pub after: Option<AfterCall>,
 }
 
-/// Runs before a region gets a call.
-pub type BeforeCall = Arc<dyn Fn(ArrivingCall) -> BoxFuture<'static, Interception> + Send + Sync>;
+/// Runs before a region gets a call. There is no preview while the region is down.
+pub type BeforeCall = Arc<
+    dyn Fn(ArrivingCall, Option<RequestPreview>) -> BoxFuture<'static, Interception> + Send + Sync,
+>;
 
 /// Gets the invocation ID of what [`BeforeCall`] does not see: a lookup, a request that is rejected
 /// before it reaches the region, or a stream, with the number of its messages so far.
@@ -119,6 +122,14 @@ impl InterceptedRegion {
             })
         };
         futures::stream::unfold((states, 0), next).fuse().boxed()
+    }
+
+    fn preview(&self, caller: &Caller, request: AnyRequest) -> Option<RequestPreview> {
+        Some(RequestPreview {
+            kms: self.region.pick()?,
+            caller: caller.clone(),
+            request,
+        })
     }
 
     fn arriving(&self, caller: &Caller, operation: &str) -> ArrivingCall {
@@ -172,12 +183,13 @@ impl Kms for InterceptedRegion {
         let has = |member| request.member(member).is_some();
         arriving.details.has_marker = has("Marker");
         arriving.details.is_filtered = has("GrantId") || has("GranteePrincipal");
+        let preview = self.preview(&caller, AnyRequest::Kms(Box::new(request.clone())));
         Box::pin(async move {
             let Interception {
                 injection,
                 expires_soon,
                 after,
-            } = (self.before)(arriving).await;
+            } = (self.before)(arriving, preview).await;
             let account = caller.account;
             let mut answer = self
                 .region
@@ -210,11 +222,12 @@ impl Kms for InterceptedRegion {
     ) -> BoxFuture<'_, Result<String, IamError>> {
         Box::pin(async move {
             let arriving = self.arriving(&caller, request.action());
+            let preview = self.preview(&caller, AnyRequest::Query(request.clone()));
             let Interception {
                 injection,
                 expires_soon,
                 after,
-            } = (self.before)(arriving).await;
+            } = (self.before)(arriving, preview).await;
             let mut answer = self
                 .region
                 .query_with(caller, request, injection, outcome)

@@ -11,14 +11,14 @@ use meridian_emulators::localstack::custom_key;
 use meridian_iam::Identity;
 use meridian_kms::identity::Known;
 use meridian_kms::{
-    Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KmsError, Plan,
+    Answer, Authority, Caller, Change, Chosen, CommitResult, Context, ErrorCode, KmsError, Plan,
     PlanAnswers, PlanEffects, PreflightAnswer, PreflightQuestion, ProxyExchange, ProxyQuestion,
     ROTATION_TAKES_MS, Region, RegionName, Request, Response, Timestamp, Wrapping,
 };
 use meridian_kms::{lacks_wrapping_key, wrapping_key_needed};
 use meridian_serving::{
-    Attempt, KmsNode, Member, NotCommitted, Peers, Settled, confirm_stale_read,
-    possible_stale_read, serve, settle, spread_grants, view_of,
+    Attempt, KmsNode, Member, NotCommitted, Peers, RequestView, Settled, Views as _, serve, settle,
+    stale_answer, view_of,
 };
 use tokio::sync::OnceCell;
 
@@ -92,6 +92,12 @@ impl<'a> ClientCall<'a> {
 
     /// Serves the call at the node that has received it.
     pub async fn serve(&mut self) -> Result<Response, CallError> {
+        if self.request.operation().is_write()
+            && !self.staleness.is_none()
+            && let Some(error) = self.note_stale_answer(&self.pinned_views())
+        {
+            return Err(error.into());
+        }
         // Pinned here, so that the large future is not copied into the next one.
         if let Some(answer) = self.services.reset.unless_reset(pin!(serve(&*self))).await {
             return answer;
@@ -110,11 +116,11 @@ impl<'a> ClientCall<'a> {
     pub fn plan_now(
         &self,
         region: &Region,
-        grants: Option<&Region>,
+        effects: PlanEffects<'_>,
         answers: &PlanAnswers,
     ) -> Result<Plan, KmsError> {
         let services = self.services;
-        let (plan, now) = self.plan_only(region, grants, answers)?;
+        let (plan, now) = self.plan_only(region, effects, answers)?;
         if let Request::CreateKey(new) = self.request
             && new.origin.as_deref() == Some("EXTERNAL")
         {
@@ -141,7 +147,7 @@ impl<'a> ClientCall<'a> {
     fn plan_only(
         &self,
         region: &Region,
-        grants: Option<&Region>,
+        effects: PlanEffects<'_>,
         answers: &PlanAnswers,
     ) -> Result<(Plan, Timestamp), KmsError> {
         let services = self.services;
@@ -164,18 +170,52 @@ impl<'a> ClientCall<'a> {
             cx.chosen = Some(chosen);
             cx.request = without_material.as_ref().unwrap_or(self.request);
         }
-        cx.effects.spread_grants = grants;
+        cx.effects = effects;
+        let (faults, here) = (&services.node.faults, region.name().as_str());
+        match (self.request, self.operator) {
+            (Request::ImportKeyMaterial(_), _) => {
+                cx.effects.tokens_expire_after_ms = faults.tokens_expire_after_ms(here);
+            }
+            (Request::RotateKeyOnDemand(_), None) => {
+                let slower_by_ms = faults.rotations_slower_by_ms(here);
+                cx.effects.rotation_takes_ms = ROTATION_TAKES_MS.saturating_add(slower_by_ms);
+            }
+            _ => {}
+        }
         cx.wrapping.unwrap = &unwrap;
         let plan = region.plan(&mut cx)?;
         Ok((plan, cx.now))
     }
 
-    /// Plans on a state and on the grants that are in force, in the blocking pool if that is slow.
-    async fn plan_on(
-        &self,
-        (region, grants): (Arc<Region>, Option<Arc<Region>>),
-        answers: &PlanAnswers,
-    ) -> Result<Plan, KmsError> {
+    /// What the request would get from a view. This has no side effects.
+    pub fn preview(&self, view: &RequestView) -> Result<Answer, KmsError> {
+        let (services, answers, mut entropy) = (self.services, PlanAnswers::default(), OsEntropy);
+        let heard = services.node.heard(&view.state);
+        let identity = services.authorization.identity(&heard, self.caller);
+        let known = (services.authorization.known(&heard), identity.as_ref());
+        let without_material = custom_key::without_material(self.request);
+        let mut cx = self.context(&view.state, known, &answers, &mut entropy);
+        cx.request = without_material.as_ref().unwrap_or(self.request);
+        cx.effects = view.effects();
+        // An older state may be from before the clock was advanced.
+        cx.now = services.node.now(cx.effects.newest.unwrap_or(&view.state));
+        view.state.preview(&mut cx)
+    }
+
+    fn pinned_views(&self) -> PinnedViews<'_> {
+        PinnedViews::new(&self.services.node.view, self.older_state.as_ref())
+    }
+
+    /// Notes the cause if staleness changes the answer. Returns the older state's error, if any.
+    fn note_stale_answer(&self, views: &PinnedViews<'_>) -> Option<KmsError> {
+        let request = (self.caller, self.request);
+        let stale = stale_answer(views, &self.staleness, request, &|view| self.preview(view))?;
+        self.stale_read.get_or_init(|| stale.cause);
+        stale.error
+    }
+
+    /// Plans on a view, in the blocking pool if that is slow.
+    async fn plan_on(&self, view: RequestView, answers: &PlanAnswers) -> Result<Plan, KmsError> {
         let services = self.services;
         let ended = |Aborted| KmsError::bare(ErrorCode::KMSInternalException);
         if let Request::GetParametersForImport(request) = self.request
@@ -183,7 +223,7 @@ impl<'a> ClientCall<'a> {
             && self.wrapping_key.get().is_none()
         {
             // Most of what is refused is refused before this is missing.
-            let planned = self.plan_now(&region, grants.as_deref(), answers);
+            let planned = self.plan_now(&view.state, view.effects(), answers);
             if !lacks_wrapping_key(&planned) {
                 return planned;
             }
@@ -192,14 +232,14 @@ impl<'a> ClientCall<'a> {
             taken.map_err(ended)?;
         }
         if self.operator.is_some() || !self.request.takes_long() {
-            return self.plan_now(&region, grants.as_deref(), answers);
+            return self.plan_now(&view.state, view.effects(), answers);
         }
         let (owned, caller, request) =
             (services.clone(), self.caller.clone(), self.request.clone());
         let answers = answers.clone();
         let planning = services.blocking_pool.run(move || {
             let call = ClientCall::new(&owned, &caller, &request, Staleness::default());
-            call.plan_now(&region, grants.as_deref(), &answers)
+            call.plan_now(&view.state, view.effects(), &answers)
         });
         planning.await.map_err(ended)?
     }
@@ -251,7 +291,6 @@ impl<'a> ClientCall<'a> {
         entropy: &'b mut OsEntropy,
     ) -> Context<'b> {
         let services = self.services;
-        let here = region.name().as_str();
         Context {
             caller: self.caller,
             authority: match self.operator {
@@ -271,20 +310,7 @@ impl<'a> ClientCall<'a> {
             },
             attestation_root: services.attestation_root.as_ref(),
             answers,
-            effects: PlanEffects {
-                spread_grants: None,
-                tokens_expire_after_ms: match self.request {
-                    Request::ImportKeyMaterial(_) => {
-                        services.node.faults.tokens_expire_after_ms(here)
-                    }
-                    _ => None,
-                },
-                rotation_takes_ms: match (self.request, self.operator) {
-                    (Request::RotateKeyOnDemand(_), None) => ROTATION_TAKES_MS
-                        .saturating_add(services.node.faults.rotations_slower_by_ms(here)),
-                    _ => 0,
-                },
-            },
+            effects: PlanEffects::default(),
         }
     }
 }
@@ -316,29 +342,16 @@ impl KmsNode for ClientCall<'_> {
 
     async fn plan(&self, staleness: &Staleness, answers: &PlanAnswers) -> Result<Plan, KmsError> {
         self.report_uses_for_policies().await;
-        if let Some(last) = &self.last_state {
-            return self.plan_on((last.clone(), None), answers).await;
-        }
-        let views = PinnedViews::new(
-            &self.services.node.view,
-            staleness,
-            self.older_state.as_ref(),
-        );
-        let seen = |it: &Staleness| (view_of(&views, it), spread_grants(&views, it));
-        let result = self.plan_on(seen(staleness), answers).await;
-        let plan_again = |it: &Staleness| {
-            let (region, grants) = seen(it);
-            Ok(self.plan_only(&region, grants.as_deref(), answers)?.0)
+        let view = match &self.last_state {
+            Some(last) => RequestView::fresh(last.clone()),
+            None if staleness.is_none() => RequestView::fresh(self.services.node.view.newest()),
+            None => {
+                let views = self.pinned_views();
+                self.note_stale_answer(&views);
+                view_of(&views, staleness, (self.caller, self.request))
+            }
         };
-        let stale = match possible_stale_read(&views, staleness, (self.caller, self.request)) {
-            // Another RSA key pair would take too long.
-            possible if self.request.takes_long() => possible.filter(|_| result.is_err()),
-            possible => possible.and_then(|it| confirm_stale_read(it, &result, plan_again)),
-        };
-        if let Some(stale) = stale {
-            self.stale_read.get_or_init(|| stale);
-        }
-        result
+        self.plan_on(view, answers).await
     }
 
     async fn ask_region(&self, question: &PreflightQuestion) -> Option<PreflightAnswer> {

@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use meridian_api::{CallError, OutcomeSlot, http_status};
-use meridian_chaos::Service;
 use meridian_chaos::explain::RequestEnd;
+use meridian_chaos::{AuthenticationError, Service};
 use meridian_crypto::OsEntropy;
 use meridian_kms::iam::{GET_CALLER_IDENTITY, IamError, QueryContext, QueryPlan, QueryRequest};
-use meridian_kms::{Caller, Change, CommitResult, Reason, RegionName};
+use meridian_kms::{Caller, Change, CommitResult, Reason, Region, RegionName};
 use meridian_serving::{IamNode, IamResult, Member, NotCommitted, Peers, Views as _, serve_iam};
 
 use crate::faults::injection::Injection;
@@ -47,7 +47,14 @@ pub async fn receive(
     if tracker.shortens_page() {
         request.to_mut().shorten_page();
     }
+    tracker.set_stale_read(injection.stale.as_ref().map(|it| it.cause()));
     let work = async {
+        if let Some(older) = &injection.stale
+            && let QueryPlan::Reply(response) =
+                plan_stale(services, caller, &request, &older.state)?
+        {
+            return Ok(response);
+        }
         match (service, operation) {
             // The port responds to it, unless a fault does.
             (Service::Sts, GET_CALLER_IDENTITY) => Ok(String::new()),
@@ -109,6 +116,54 @@ pub async fn serve(services: &Services, caller: &Caller, request: &QueryRequest)
     }
 }
 
+/// Plans a request that is authenticated and authorized by an older state. This has no side effects.
+pub(super) fn plan_stale(
+    services: &Services,
+    caller: &Caller,
+    request: &QueryRequest,
+    older: &Region,
+) -> Result<QueryPlan, IamError> {
+    if !older.knows_access_key(caller) {
+        let error = AuthenticationError::UNRECOGNIZED_CLIENT;
+        return Err(IamError::new(403, error.query.0, error.message));
+    }
+    if request.action() == GET_CALLER_IDENTITY {
+        return Ok(QueryPlan::Reply(String::new()));
+    }
+    plan(
+        services,
+        caller,
+        request,
+        (&services.node.view.newest(), older),
+    )
+}
+
+/// `heard` has the principals as STS and authorization see them.
+fn plan(
+    services: &Services,
+    caller: &Caller,
+    request: &QueryRequest,
+    (region, heard): (&Region, &Region),
+) -> Result<QueryPlan, IamError> {
+    let (node, authorization) = (&services.node, &services.authorization);
+    let mut others: Vec<RegionName> = node.directory.names();
+    others.retain(|name| *name != node.region);
+    let identity = authorization.identity(heard, caller);
+    region.plan_query(&mut QueryContext {
+        caller,
+        authority: authorization.authority(caller, identity.as_ref()),
+        known: authorization.known(region),
+        heard: authorization.known(heard),
+        issuer_keys: authorization.issuer_keys(),
+        request,
+        vault: &services.vault,
+        entropy: &mut OsEntropy,
+        now: node.now(region),
+        ahead_of_clients_ms: node.faults.clock.ahead_of_clients_ms(),
+        others: &others,
+    })
+}
+
 struct IamCall<'a> {
     services: &'a Services,
     caller: &'a Caller,
@@ -126,28 +181,17 @@ impl IamNode for IamCall<'_> {
     }
 
     async fn plan(&self) -> Result<QueryPlan, IamError> {
-        let (node, authorization) = (&self.services.node, &self.services.authorization);
+        let node = &self.services.node;
         let region = self
             .services
             .state_before_reset()
             .unwrap_or_else(|| node.view.newest());
-        let mut others: Vec<RegionName> = node.directory.names();
-        others.retain(|name| *name != node.region);
-        let heard = node.heard(&region);
-        let identity = authorization.identity(&heard, self.caller);
-        region.plan_query(&mut QueryContext {
-            caller: self.caller,
-            authority: authorization.authority(self.caller, identity.as_ref()),
-            known: authorization.known(&region),
-            heard: authorization.known(&heard),
-            issuer_keys: authorization.issuer_keys(),
-            request: self.request,
-            vault: &self.services.vault,
-            entropy: &mut OsEntropy,
-            now: node.now(&region),
-            ahead_of_clients_ms: node.faults.clock.ahead_of_clients_ms(),
-            others: &others,
-        })
+        plan(
+            self.services,
+            self.caller,
+            self.request,
+            (&region, &node.heard(&region)),
+        )
     }
 
     async fn propose(&self, change: Change) -> Result<(u64, CommitResult), NotCommitted> {

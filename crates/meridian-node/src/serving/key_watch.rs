@@ -142,7 +142,7 @@ impl Target {
             (self.named_key(region) != Some(key)).then(|| describe(key.arn(region.name())));
         let request = by_arn.as_ref().unwrap_or(&self.describe);
         let call = ClientCall::new(&self.services, &self.caller, request, Staleness::default());
-        match call.plan_now(region, None, &PlanAnswers::default()) {
+        match call.plan_now(region, Default::default(), &PlanAnswers::default()) {
             Err(error)
                 if error.code == ErrorCode::AccessDeniedException && region.key(&key).is_some() =>
             {

@@ -7,7 +7,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_chaos::explain::{RequestEnd, StaleRead};
-use meridian_chaos::{Service, Stage, Staleness, request_key};
+use meridian_chaos::{AuthenticationError, Service, Stage, Staleness, request_key};
 use meridian_crypto::Vault;
 use meridian_kms::iam::{IamError, IssuedKey, QueryRequest, find_holder};
 use meridian_kms::{
@@ -57,7 +57,11 @@ impl NodeKms {
             return false;
         }
         let call = ClientCall::new(&self.services, caller, request, Staleness::default());
-        let planned = call.plan_now(&self.node().view.newest(), None, &PlanAnswers::default());
+        let planned = call.plan_now(
+            &self.node().view.newest(),
+            Default::default(),
+            &PlanAnswers::default(),
+        );
         planned.is_err_and(|error| is_of_unknown_region(&error))
     }
 
@@ -121,7 +125,7 @@ impl NodeKms {
         }
         let region = self.services.node.view.newest();
         let call = ClientCall::new(&self.services, caller, request, Staleness::default());
-        match call.plan_now(&region, None, &PlanAnswers::default()) {
+        match call.plan_now(&region, Default::default(), &PlanAnswers::default()) {
             Ok(Plan::Reply(response)) => Some(response),
             Ok(Plan::Commit(_) | Plan::Ask(_)) | Err(_) => None,
         }
@@ -202,11 +206,18 @@ impl NodeKms {
         if let Some(refusal) = services.refusal() {
             return (Err(refusal), None);
         }
-        let (staleness, older) = match injection.stale {
-            _ if request.operation().is_write() => (Staleness::default(), None),
-            Some((fault, older)) => (Staleness::of(&fault), Some(older)),
-            None => (node.faults.staleness(node.region.as_str(), node.id), None),
+        let is_write = request.operation().is_write();
+        let staleness = match &injection.stale {
+            Some(injected) if !injected.state.knows_access_key(caller) => {
+                let code = AuthenticationError::UNRECOGNIZED_CLIENT.kms_code;
+                return (Err(CallError::injected(code, 400)), Some(injected.cause()));
+            }
+            Some(injected) => Staleness::of(&injected.fault),
+            None => node
+                .faults
+                .staleness(node.region.as_str(), node.id, is_write),
         };
+        let older = injection.stale.as_ref().map(|it| it.state.clone());
         let mut call =
             ClientCall::new(services, caller, request, staleness).with_older_state(older);
         let mut result = call.serve().await;
@@ -219,7 +230,11 @@ impl NodeKms {
                 .known(&node.view.newest())
                 .with_arns(policy);
         }
-        (result, call.stale_read.take())
+        let cause = call.stale_read.take();
+        (
+            result,
+            cause.map(|it| injection.stale.map_or(it, |it| it.cause())),
+        )
     }
 
     /// As [`Kms::query`], with more faults for this one call.

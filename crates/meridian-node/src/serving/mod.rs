@@ -13,6 +13,7 @@ mod leader_check;
 pub mod operator;
 mod other_regions;
 mod pinned_views;
+pub mod request_preview;
 pub mod reset;
 pub mod services;
 mod tracker;

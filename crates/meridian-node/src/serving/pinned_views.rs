@@ -1,43 +1,61 @@
-//! The states that one stale read can see. They do not change while it is planned and explained.
+//! The states that one stale request can see. They do not change while it is planned and explained.
 
+use std::ops::Range;
 use std::sync::Arc;
 
-use meridian_chaos::{Effect, Staleness};
 use meridian_kms::Region;
-use meridian_serving::Views;
+use meridian_serving::{PastStates, Views};
 
-pub struct PinnedViews {
+use crate::state::state_history::{Snapshot, index_at};
+use crate::state::view::View;
+
+pub struct PinnedViews<'a> {
+    view: &'a View,
+    now_ms: i64,
+    history: Snapshot,
     newest: Arc<Region>,
-    /// Each with its lag in milliseconds.
-    older: Vec<(u64, Arc<Region>)>,
+    /// Replaces the state of any age.
+    given: Option<&'a Arc<Region>>,
 }
 
-impl PinnedViews {
-    /// `given` replaces the state of any age.
-    pub fn new(
-        views: &impl Views,
-        staleness: &Staleness,
-        given: Option<&Arc<Region>>,
-    ) -> PinnedViews {
-        let lags = staleness.faults.iter().filter_map(|it| match &it.effect {
-            Effect::Stale(stale) => Some(stale.by_ms),
-            _ => None,
-        });
-        let state = |ms| (ms, given.cloned().unwrap_or_else(|| views.of_ms_ago(ms)));
+impl<'a> PinnedViews<'a> {
+    pub fn new(view: &'a View, given: Option<&'a Arc<Region>>) -> PinnedViews<'a> {
         PinnedViews {
-            older: lags.map(state).collect(),
-            newest: views.newest(),
+            view,
+            now_ms: view.clock().emulated().elapsed_ms(),
+            newest: view.newest(),
+            history: given.map_or_else(|| view.history().snapshot(), |_| Snapshot::new()),
+            given,
         }
+    }
+
+    fn index_of_ms_ago(&self, lag_ms: u64) -> usize {
+        index_at(&self.history, self.now_ms.saturating_sub_unsigned(lag_ms))
     }
 }
 
-impl Views for PinnedViews {
+impl Views for PinnedViews<'_> {
     fn newest(&self) -> Arc<Region> {
         self.newest.clone()
     }
 
     fn of_ms_ago(&self, lag_ms: u64) -> Arc<Region> {
-        let found = self.older.iter().find(|(ms, _)| *ms == lag_ms);
-        found.map_or(&self.newest, |(_, state)| state).clone()
+        let by_age = || self.state(self.index_of_ms_ago(lag_ms));
+        self.given.cloned().unwrap_or_else(by_age)
+    }
+}
+
+impl PastStates for PinnedViews<'_> {
+    fn indexes_since(&self, lag_ms: u64) -> Range<usize> {
+        self.index_of_ms_ago(lag_ms) + 1..self.history.len()
+    }
+
+    fn state(&self, index: usize) -> Arc<Region> {
+        match self.history.get(index) {
+            Some(past) if past.region.position() < self.newest.position() => {
+                self.view.at_this_time(past.region.clone())
+            }
+            _ => self.newest(),
+        }
     }
 }

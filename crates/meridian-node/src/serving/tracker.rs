@@ -163,7 +163,7 @@ impl RequestTracker {
             return;
         };
         let outcome = self.explain(end);
-        match (&self.recording, &self.services.recorder) {
+        match (&mut self.recording, &self.services.recorder) {
             (Recording::Call(call), _) => call.record_outcome(&outcome),
             (Recording::Other { invocation }, Some(recorder)) => {
                 let request = (self.trace.operation.as_str(), invocation.as_deref());
@@ -194,7 +194,7 @@ impl RequestTracker {
             .explain(&self.trace, Some(&self.applied), end, states)
     }
 
-    /// Stale principals affect writes too, which cannot be planned twice to be certain.
+    /// Stale principals also act during authentication, before there is a request to preview.
     fn stale_principals(&self, end: &RequestEnd<'_>) -> Option<StaleRead> {
         let RequestEnd::Rejected { code, reason } = end else {
             return None;
@@ -216,7 +216,11 @@ impl RequestTracker {
                 && matches!(&fault.effect, Effect::Stale(it) if it.part() == Part::Principals)
         });
         let (faults, certainty): (Vec<_>, _) = (lagging.cloned().collect(), Certainty::Possible);
-        (!faults.is_empty()).then_some(StaleRead { faults, certainty })
+        (!faults.is_empty()).then_some(StaleRead {
+            faults,
+            certainty,
+            missed_write: None,
+        })
     }
 }
 

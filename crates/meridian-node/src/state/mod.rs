@@ -4,4 +4,5 @@ pub mod clock;
 pub mod raft_node;
 pub mod region_states;
 pub mod replication_status;
+pub mod state_history;
 pub mod view;

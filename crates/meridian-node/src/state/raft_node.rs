@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use meridian_kms::{Change, CommitResult, Entry, OlderPart, Region, RegionName, Timestamp};
+use meridian_kms::{Change, CommitResult, Entry, Region, RegionName, Timestamp};
 use meridian_raft::{Group, NodeId, ProposeError, ROUND_TRIP_MAX, Status};
 use meridian_serving::{Leader, Member, NotCommitted, Views as _, barrier, time_limits};
 use tokio::sync::watch;
@@ -116,7 +116,7 @@ impl RaftNode {
             None => Cow::Borrowed(region),
             Some(lag_ms) => {
                 let older = self.view.of_ms_ago(lag_ms);
-                Cow::Owned(region.with_older(&older, OlderPart::Principals))
+                Cow::Owned(region.clone().with_accounts_of(&older))
             }
         }
     }

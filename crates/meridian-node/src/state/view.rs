@@ -1,40 +1,34 @@
 //! The state that a read sees: the newest one, moved to this node's clock if something fell due
 //! since, so that expiry is exact. With a fault, an older one.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use meridian_kms::Region;
 use meridian_serving::Views;
 use tokio::sync::watch;
 
 use crate::state::clock::Clock;
+use crate::state::state_history::{PastState, StateHistory, index_at};
 
 /// Reads of one node.
 #[derive(Clone)]
 pub struct View {
     published: watch::Receiver<Arc<Region>>,
     clock: Clock,
-    /// Oldest first; empty unless reads are to be answered from older views.
-    older: Arc<Mutex<VecDeque<PastView>>>,
-}
-
-/// A value that is kept.
-struct PastView {
-    /// When it was seen, by the emulated clock, in milliseconds.
-    at_ms: i64,
-    /// All entries up to this place in the log are in it.
-    index: u64,
-    region: Arc<Region>,
+    history: StateHistory,
 }
 
 impl View {
     /// Reads what a machine publishes.
-    pub fn new(published: watch::Receiver<Arc<Region>>, clock: Clock) -> View {
+    pub fn new(
+        published: watch::Receiver<Arc<Region>>,
+        history: StateHistory,
+        clock: Clock,
+    ) -> View {
         View {
             published,
             clock,
-            older: Arc::default(),
+            history,
         }
     }
 
@@ -46,28 +40,26 @@ impl View {
     /// How far the log goes in the value of so many milliseconds ago, at least;
     /// nothing if that is the newest.
     pub fn index_of_ms_ago(&self, lag_ms: u64) -> Option<u64> {
-        seen_at(&self.older(), self.before(lag_ms)).map(|seen| seen.index)
+        self.past(lag_ms).map(|it| it.log_index)
     }
 
     /// Keeps the newest value, and older ones as long as reads may ask for
     /// them; none at all without a lag. `index` is how far the log was applied
     /// before.
     pub fn keep(&self, lag_ms: Option<u64>, index: u64) {
-        let mut older = self.older();
         let Some(lag_ms) = lag_ms else {
-            older.clear();
-            return;
+            return self.history.clear();
         };
-        older.push_back(PastView {
+        let current = PastState {
             at_ms: self.before(0),
-            index,
+            log_index: index,
             region: self.applied(),
-        });
-        let at = self.before(lag_ms);
-        // The first one is the answer while the second is too young.
-        while older.get(1).is_some_and(|seen| seen.at_ms <= at) {
-            older.pop_front();
-        }
+        };
+        self.history.keep(current, self.before(lag_ms));
+    }
+
+    pub fn history(&self) -> &StateHistory {
+        &self.history
     }
 
     /// The value as applied, without the node's clock.
@@ -98,8 +90,9 @@ impl View {
             .saturating_sub_unsigned(lag_ms)
     }
 
-    fn older(&self) -> MutexGuard<'_, VecDeque<PastView>> {
-        self.older.lock().unwrap_or_else(PoisonError::into_inner)
+    fn past(&self, lag_ms: u64) -> Option<PastState> {
+        let states = self.history.snapshot();
+        states.get(index_at(&states, self.before(lag_ms))).cloned()
     }
 }
 
@@ -109,13 +102,7 @@ impl Views for View {
     }
 
     fn of_ms_ago(&self, lag_ms: u64) -> Arc<Region> {
-        let older = seen_at(&self.older(), self.before(lag_ms)).map(|seen| seen.region.clone());
+        let older = self.past(lag_ms).map(|it| it.region);
         self.at_this_time(older.unwrap_or_else(|| self.applied()))
     }
-}
-
-/// The value at this time, or the oldest.
-fn seen_at(older: &VecDeque<PastView>, at_ms: i64) -> Option<&PastView> {
-    let seen = older.iter().rev().find(|seen| seen.at_ms <= at_ms);
-    seen.or(older.front())
 }

@@ -9,7 +9,7 @@ use crate::action::regions_of;
 use crate::nth_call::check_trigger;
 use crate::planned_fault::{ISSUING_OPERATIONS, PlannedAction, PlannedFault, request_quota};
 use crate::scenario::VERSION_WITH_TESTS;
-use crate::test_fault::{TestEffect, TestFault};
+use crate::test_fault::{Hide, TestEffect, TestFault};
 
 impl Check<'_> {
     pub(super) fn tests(&mut self) {
@@ -32,7 +32,7 @@ impl Check<'_> {
         }
         let is_counted = matches!(
             fault.effect,
-            TestEffect::Stale(_) | TestEffect::Fault(_) | TestEffect::Hold(_)
+            TestEffect::Stale(_) | TestEffect::Fault(_) | TestEffect::Hold(_) | TestEffect::Hide(_)
         );
         let is_timed = is_counted
             || fault.is_timed_outage()
@@ -40,7 +40,7 @@ impl Check<'_> {
         if (!is_counted && fault.until.is_some()) || (!is_timed && fault.lasting.is_some()) {
             self.wrong(
                 &["effect"],
-                "`until` and `for` require the effect `stale` or `fault`, or `hold`",
+                "`until` and `for` require the effect `stale` or `fault`, or `hold` or `hide`",
             );
         } else if fault.version() > self.scenario.version.max(VERSION_WITH_TESTS) {
             self.wrong(
@@ -48,8 +48,8 @@ impl Check<'_> {
                 format!("this fault needs version {}", fault.version()),
             );
         }
-        if fault.skip.is_some() && !matches!(fault.effect, TestEffect::Stale(_)) {
-            self.wrong(&["skip"], "`skip` requires the effect `stale`");
+        if fault.skip.is_some() && !fault.effect.is_stale() {
+            self.wrong(&["skip"], "`skip` requires the effect `stale` or `hide`");
         }
         if let Some(until) = &fault.until {
             self.unless_ok(&["until", "region"], region(&until.region));
@@ -73,6 +73,7 @@ impl Check<'_> {
                     _ => error_code(code),
                 }
             }
+            TestEffect::Hide(hide) => hidden_write(fault, hide),
             TestEffect::Fault(fault) => self.cluster_fault(&fault.0),
             TestEffect::OtherClient {
                 operation: name,
@@ -121,6 +122,24 @@ impl Check<'_> {
         }
         let checked = Fault::checked(fault, &nodes, String::new(), 0);
         checked.map(drop).map_err(|error| error.to_string())
+    }
+}
+
+fn hidden_write(fault: &TestFault, hide: &Hide) -> Result<(), String> {
+    hide.from.as_deref().map_or(Ok(()), check_trigger)?;
+    hide.region.as_deref().map_or(Ok(()), region)?;
+    if Operation::from_name(&fault.operation).is_some_and(|it| !it.is_write()) {
+        return Err(format!(
+            "`hide` needs a write, and {} changes nothing",
+            fault.operation
+        ));
+    }
+    let hidden_in = hide.region.as_ref().unwrap_or(&fault.region);
+    match &fault.until {
+        Some(until) if until.region != *hidden_in => Err(format!(
+            "`until` must count the requests to {hidden_in}, where the write is hidden"
+        )),
+        _ => Ok(()),
     }
 }
 

@@ -277,6 +277,9 @@ fn flag(field: &FieldDescriptor) -> Arg {
                 .trim_end_matches('.')
                 .to_owned(),
         );
+    if field.kind() == Kind::Bool {
+        return arg.value_name(None).action(ArgAction::SetTrue);
+    }
     let Kind::Enum(it) = field.kind() else {
         return arg;
     };
@@ -317,7 +320,9 @@ fn read(effect: &FieldDescriptor, matches: &ArgMatches) -> Result<Map<String, Va
     }
     for field in &others {
         let flag = flag_name(field);
-        if let Some(text) = given(&flag) {
+        if field.kind() == Kind::Bool && matches.get_flag(&flag) {
+            what.insert(field.name().into(), true.into());
+        } else if let Some(text) = given(&flag) {
             what.insert(
                 field.name().into(),
                 value(&format!("--{flag}"), field, text)?,

@@ -49,7 +49,7 @@ enum ChaosCommand {
     /// Set the profile: a preset of replication lag and faults
     #[command(long_about = profile_help())]
     Profile {
-        /// instant, aws-typical, aws-worst or adversarial
+        /// instant, aws-typical, aws-worst, adversarial or always-stale
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
@@ -74,7 +74,7 @@ struct Listing {
 }
 
 fn profile_help() -> String {
-    let line = |it: Profile| format!("  {:11}  {}", it.name(), profiles::summary(it));
+    let line = |it: Profile| format!("  {:12}  {}", it.name(), profiles::summary(it));
     format!(
         "Set the profile: a preset of replication lag and faults\n\n\
          It replaces the previous profile. Other faults stay active.\n\nProfiles:\n{}",

@@ -118,7 +118,7 @@ fn start_feeder(
     let feeder = Feeder {
         node: Arc::new(RaftNode::new(
             (*node.group).clone(),
-            View::new(node.view.follow(), clock),
+            View::new(node.view.follow(), Default::default(), clock),
             Arc::new(Directory::new(regions, node.directory.network())),
             node.faults.clone(),
             Arc::default(),

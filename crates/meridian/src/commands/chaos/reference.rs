@@ -118,7 +118,10 @@ fn section(effect: &FieldDescriptor) -> String {
         text += &parameter(&value_name(field), field);
     }
     for field in &others {
-        let shown = format!("--{} {}", flag_name(field), value_name(field));
+        let shown = match field.kind() {
+            Kind::Bool => format!("--{}", flag_name(field)),
+            _ => format!("--{} {}", flag_name(field), value_name(field)),
+        };
         text += &parameter(&shown, field);
     }
     text.trim_end().to_owned() + "\n"

@@ -235,7 +235,7 @@ public final class Cluster implements AutoCloseable {
     return injected;
   }
 
-  /** Sets the replication lag: instant, aws-typical, aws-worst or adversarial. */
+  /** Sets the replication lag: instant, aws-typical, aws-worst, adversarial or always-stale. */
   public void setProfile(String name) {
     send("PUT", "/chaos/profile/" + Transport.escape(name), null);
   }

@@ -1,0 +1,48 @@
+//! What led to a state of a region, so that a stale answer can name the change that it missed.
+
+use crate::arn::RegionName;
+use crate::entry::Change;
+use crate::region::Region;
+use crate::request::Operation;
+
+/// The kind of the last applied entry. It is not stored, and does not count when states are compared.
+#[derive(Clone, Default)]
+pub(super) enum LastChange {
+    Write(Operation),
+    Replicated(RegionName),
+    Iam,
+    Rotation,
+    #[default]
+    Other,
+}
+
+impl PartialEq for LastChange {
+    fn eq(&self, _: &LastChange) -> bool {
+        true
+    }
+}
+
+impl Eq for LastChange {}
+
+impl Region {
+    pub(crate) fn set_last_change(&mut self, change: &Change) {
+        self.last_change = match change {
+            Change::Request(request) => LastChange::Write(request.operation()),
+            Change::Facts { from, .. } => LastChange::Replicated(from.clone()),
+            Change::Account { .. } => LastChange::Iam,
+            Change::AutomaticRotation(_) | Change::RotationEnds(_) => LastChange::Rotation,
+            _ => LastChange::Other,
+        };
+    }
+
+    /// The change that led to this state, such as `CreateAlias`.
+    pub fn last_change(&self) -> Option<String> {
+        Some(match &self.last_change {
+            LastChange::Write(operation) => operation.name().to_owned(),
+            LastChange::Replicated(from) => format!("a write in {from}"),
+            LastChange::Iam => "a write to IAM".to_owned(),
+            LastChange::Rotation => "a rotation".to_owned(),
+            LastChange::Other => return None,
+        })
+    }
+}

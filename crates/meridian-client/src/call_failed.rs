@@ -19,6 +19,8 @@ pub struct CallFailed {
     pub message: String,
     /// Whether the call is known to have changed nothing.
     pub definite: bool,
+    /// The region says that the request has missed an earlier write.
+    pub(crate) is_stale: bool,
     status: Code,
     /// Whether this end of the connection failed, and no answer came.
     unconnected: bool,
@@ -52,6 +54,7 @@ impl CallFailed {
             code: info.map(|info| info.reason),
             message: status.message().to_owned(),
             definite,
+            is_stale: status.metadata().contains_key("x-meridian-stale"),
             status: status.code(),
             unconnected: std::error::Error::source(status).is_some(),
         }
@@ -87,9 +90,12 @@ impl CallFailed {
             .is_none_or(|code| code.ends_with("Unavailable"))
     }
 
-    /// Whether an AWS SDK would retry: after throttling, a server error, a timeout or a broken
-    /// connection.
+    /// Whether a retry can help: after a stale answer, throttling, a server error, a timeout or a
+    /// broken connection.
     pub fn is_retryable(&self) -> bool {
+        if self.is_stale {
+            return true;
+        }
         match self.status {
             Code::Unavailable
             | Code::DeadlineExceeded
@@ -108,6 +114,11 @@ impl CallFailed {
         if self.unconnected {
             return Some(
                 "start a cluster with `meridian up`, or set its address with --endpoint or MERIDIAN_ENDPOINT",
+            );
+        }
+        if self.is_stale {
+            return Some(
+                "the region answered from stale data; `meridian chaos list` shows the lag, and `meridian clock skip DURATION` skips it",
             );
         }
         if self.status == Code::Unimplemented {

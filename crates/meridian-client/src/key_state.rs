@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use meridian_proto::v1::{DescribeKeyRequest, KeyMetadata, KeySetState};
 use tonic::Status;
 
@@ -15,6 +16,11 @@ use crate::retry::{self, Attempts};
 
 /// A stream has no deadline, so this limits the wait for its first message.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long to wait for stale reads to catch up. It outlasts the profile `always-stale`, but a fault
+/// can hide a change for any time.
+const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(3);
+const VISIBILITY_POLL: Duration = Duration::from_millis(200);
 
 /// The current state of the key with this ID, ARN or alias.
 pub async fn get(region: &Region, key: &str) -> Result<KeySetState, CallFailed> {
@@ -79,6 +85,7 @@ pub async fn read<T>(
             Err(failed) => failed,
         };
         let is_temporary = match failed.code.as_deref() {
+            _ if failed.is_stale => true,
             Some("NotFoundException") => find(region, key).await?.is_some(),
             Some("KMSInvalidStateException") => !is_pending_deletion(&get(region, key).await?),
             _ => failed.is_retryable(),
@@ -88,6 +95,46 @@ pub async fn read<T>(
         }
         attempts.back_off(failed).await?;
     }
+}
+
+/// Gives stale reads a short time to show the key's state and current material, so that the caller's
+/// next request can rely on them. The command's work is done, so this never fails.
+pub async fn wait_until_visible(regions: &[Region], key: &str) {
+    let Some(first) = regions.first() else {
+        return;
+    };
+    let is_stale = async |region: &Region| {
+        let region = region.with_retry_timeout(Duration::ZERO);
+        let state = match get(&region, key).await {
+            Ok(state) => state,
+            Err(failed) => return failed.is_retryable(),
+        };
+        match describe(&region, key).await {
+            Ok(metadata) => !shows(&metadata, &state),
+            Err(failed) => failed.is_retryable() || failed.is("NotFoundException"),
+        }
+    };
+    let clock = first.clock();
+    // The command must not time out over this.
+    let timeout = VISIBILITY_TIMEOUT.min(clock.time_left() / 2);
+    let deadline = clock.elapsed() + timeout;
+    let poll = async {
+        while join_all(regions.iter().map(&is_stale))
+            .await
+            .contains(&true)
+            && clock.elapsed() + VISIBILITY_POLL <= deadline
+        {
+            first.cluster.pause(VISIBILITY_POLL).await;
+        }
+    };
+    let _ = tokio::time::timeout(timeout, poll).await;
+}
+
+fn shows(metadata: &KeyMetadata, state: &KeySetState) -> bool {
+    // DescribeKey names the material only of a symmetric encryption key.
+    let material = &metadata.current_key_material_id;
+    metadata.key_state.as_ref() == Some(&state.key_state)
+        && (material.is_none() || *material == state.current_key_material_id)
 }
 
 /// DescribeKey. The key is found if it exists, but its metadata can be stale.

@@ -12,36 +12,10 @@ use std::sync::Arc;
 use meridian_node::RequestPreview;
 use meridian_scenario::Phase;
 
-use crate::trace::{Scope, Trace, TracedRequest};
+use crate::trace::{Scope, Trace};
 pub use recent_writes::LOOK_BACK_WRITES;
 use recent_writes::RecentWrites;
-pub(crate) use write::{Comparison, RacePlace, StaleAnswer, Write};
-
-/// A request whose answer depends on whether an earlier write is visible.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Race {
-    /// Equal for the same kind of stale answer at the same call path, in every run of one build.
-    pub id: u64,
-    /// The index of the request in its trace.
-    pub request: usize,
-    /// The two answers, in the words that tell them apart.
-    pub answer: String,
-    pub stale_answer: String,
-}
-
-impl Race {
-    pub(crate) fn new(request: &TracedRequest, stale: &StaleAnswer) -> Race {
-        let difference = difference::between(&stale.fresh, &stale.answer);
-        let mut hasher = DefaultHasher::new();
-        (request.call_path, difference.kind).hash(&mut hasher);
-        Race {
-            id: hasher.finish(),
-            request: request.index,
-            answer: difference.fresh,
-            stale_answer: difference.stale,
-        }
-    }
-}
+pub(crate) use write::{Comparison, RacePlace, Write};
 
 /// Only the requests of one phase of one test, on one cluster, race with each other.
 type Group = (usize, Option<String>, Phase);
@@ -97,7 +71,8 @@ impl RaceFinder {
             if let Some(stale) = comparison.without(write)
                 && write.is_first_race(stale.place(request))
             {
-                writer.races.push(Race::new(request, &stale));
+                let race = stale.race(writer, request);
+                writer.races.push(race);
             }
         }
     }

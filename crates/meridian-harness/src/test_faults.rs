@@ -196,6 +196,7 @@ impl ActiveFault {
                         fault,
                         state,
                         missed_write: trigger.operation.clone(),
+                        authenticates: false,
                     })
                 }
                 false if self.for_plugin(request).is_some() => {}

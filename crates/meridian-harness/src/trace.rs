@@ -13,7 +13,6 @@ use meridian_scenario::{Phase, TestFault};
 use serde::{Deserialize, Serialize};
 
 pub use crate::key_facts::KeyFacts;
-use crate::races::Race;
 use crate::write_effect::WriteEffect;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -151,6 +150,20 @@ pub struct TracedRequest {
     /// Set if the test fault `hide` has changed its answer.
     #[serde(skip)]
     pub missed: Option<Race>,
+}
+
+/// A request whose answer depends on whether an earlier write is visible.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Race {
+    /// Equal for the same kind of stale answer at the same call path, in every run of one build.
+    pub id: u64,
+    /// The index of the request in its trace.
+    pub request: usize,
+    /// The two answers, in the words that tell them apart.
+    pub answer: String,
+    pub stale_answer: String,
+    /// The stale answer is an error code.
+    pub is_error: bool,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -108,6 +108,9 @@ impl Tracer {
     }
 
     pub fn add_cluster(&self, number: usize, cluster: CallInterceptor) {
+        if self.state().races.is_some() {
+            cluster.intercept_all_races();
+        }
         self.state().clusters.insert(number, cluster);
     }
 

@@ -55,15 +55,16 @@ fn describe(fault: &TestFault) -> String {
         TestEffect::Hide(Hide {
             from: Some(from),
             region: there,
+            again,
         }) => {
             let there = there
                 .as_ref()
                 .map_or(String::new(), |it| format!(" in {it}"));
-            match fault.skip {
-                Some(_) => format!(
+            match fault.skip.is_some() || *again {
+                true => format!(
                     "{from}{there} misses the effect of {call} after another request has seen it"
                 ),
-                None => format!("{from}{there} does not find the effect of {call}"),
+                false => format!("{from}{there} does not find the effect of {call}"),
             }
         }
         TestEffect::Refuse { code, attempts } => match (code == THROTTLED, attempts) {

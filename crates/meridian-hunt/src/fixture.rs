@@ -1,9 +1,8 @@
 //! Traces for tests, in a short notation.
 
-use meridian_harness::races::Race;
 use meridian_harness::trace::{
-    Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Scope, TestOutcome, TestRecord,
-    Trace, TracedRequest,
+    Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Race, Scope, TestOutcome,
+    TestRecord, Trace, TracedRequest,
 };
 use meridian_harness::write_effect::{ItemChange, WriteEffect};
 use meridian_kms::{KeyId, KeyRef, RegionName};
@@ -122,6 +121,7 @@ fn add_races(requests: &mut [TracedRequest]) {
                 request: request.index,
                 answer: "success".into(),
                 stale_answer: "NotFoundException".into(),
+                is_error: true,
             });
         }
     }

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use meridian_harness::races::Race;
-use meridian_harness::trace::TracedRequest;
+use meridian_chaos::AuthenticationError;
+use meridian_harness::trace::{Race, TracedRequest};
 use meridian_scenario::test_fault::{Hide, Until};
 use meridian_scenario::{TestEffect, TestFault};
 use serde::Serialize;
@@ -31,6 +31,8 @@ pub struct KnownRace {
     pub request: RacingRequest,
     pub answer: String,
     pub stale_answer: String,
+    #[serde(skip)]
+    pub(crate) is_error: bool,
 }
 
 impl RacingRequest {
@@ -66,7 +68,13 @@ impl KnownRace {
             request: RacingRequest::new(request, suite),
             answer: race.answer.clone(),
             stale_answer: race.stale_answer.clone(),
+            is_error: race.is_error,
         }
+    }
+
+    /// No trace has a request that fails in this way under a fault on the whole cluster.
+    pub(crate) fn fails_authentication(&self) -> bool {
+        AuthenticationError::find(&self.stale_answer).is_some()
     }
 
     /// Turns a fault at the write into one that gives only this request its stale answer, however late
@@ -77,6 +85,7 @@ impl KnownRace {
             effect: TestEffect::Hide(Hide {
                 from: Some(self.request.operation.clone()),
                 region: Some(region.clone()).filter(|it| *it != at_write.region),
+                again: false,
             }),
             until: Some(Until {
                 requests: 1,

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
-use meridian_harness::races::Race;
-use meridian_harness::trace::{AttemptEnd, Frame, Trace, TracedRequest};
+use meridian_harness::trace::{AttemptEnd, Frame, Race, Trace, TracedRequest};
 use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
 

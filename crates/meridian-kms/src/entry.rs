@@ -15,7 +15,9 @@ use crate::error::KmsError;
 use crate::identity::Account;
 use crate::ops::{self, RequestChange};
 use crate::planning::managed_key;
-use crate::region::{Region, SeedStep, Standing, Use, automatic_rotation, rotation_end};
+use crate::region::{
+    LastChange, Region, SeedStep, Standing, Use, automatic_rotation, rotation_end,
+};
 use crate::replication::fact::Fact;
 use crate::request::Response;
 use crate::rules::Rules;
@@ -173,7 +175,13 @@ impl Region {
 
     fn carry_out(&mut self, entry: &Entry) -> CommitResult {
         self.step(entry.leader);
-        self.set_last_change(&entry.change);
+        self.set_last_change(match &entry.change {
+            Change::Request(request) => LastChange::Write(request.operation().name()),
+            Change::Facts { from, .. } => LastChange::Replicated(from.clone()),
+            Change::Account { .. } => LastChange::Iam,
+            Change::AutomaticRotation(_) | Change::RotationEnds(_) => LastChange::Rotation,
+            _ => LastChange::Other,
+        });
         self.record_skipped_time(entry.skipped_ms.unwrap_or(0));
         self.advance_to(entry.at);
         match &entry.change {

@@ -79,8 +79,8 @@ pub use preview::Answer;
 pub use principal_arn::is_grant_principal;
 pub use reason::{Reason, ReasonDetail, ReasonKind};
 pub use region::{
-    Feed, OlderPart, Position, Region, RegionClock, SeedDigest, SeedStep, Seeded, Standing, Use,
-    WATCH_KEY_SET, WriteDelta,
+    Feed, Moment, OlderPart, Position, Region, RegionClock, SeedDigest, SeedStep, Seeded, Standing,
+    Use, WATCH_KEY_SET, WriteDelta,
 };
 pub use replication::about::About;
 pub use replication::fact::{Fact, FactError, SharedFact};

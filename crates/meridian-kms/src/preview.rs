@@ -84,6 +84,21 @@ impl Region {
         }
     }
 
+    /// False if the caller has signed with an access key that is missing or inactive in this state.
+    pub fn knows_access_key(&self, caller: &Caller) -> bool {
+        let Some(issued) = &caller.issued else {
+            return true;
+        };
+        issued.access_key_id.as_ref().is_none_or(|id| {
+            let user = self
+                .accounts()
+                .get(&caller.account)
+                .and_then(|it| it.with_id(&issued.id));
+            user.and_then(|it| it.access_keys()?.get(id))
+                .is_some_and(|key| key.active)
+        })
+    }
+
     /// The keys that can decide a request's answer in this state. `None` if any key can, as for a list.
     pub fn keys_read_by(&self, caller: &Caller, request: &Request) -> Option<Vec<KeyRef>> {
         let operation = request.operation();

@@ -41,7 +41,7 @@ use crate::time::Timestamp;
 use crate::vec_map::VecMap;
 
 use history::History;
-use last_change::LastChange;
+pub(crate) use last_change::LastChange;
 
 pub use clock::RegionClock;
 pub use feed::{Due, FactKind, Feed, GREETING};
@@ -51,7 +51,7 @@ pub use last_usage::Use;
 pub use older_view::OlderPart;
 pub use peer::{Peer, Standing};
 pub use seeded::{SeedDigest, SeedStep, Seeded};
-pub use write_delta::WriteDelta;
+pub use write_delta::{Moment, WriteDelta};
 
 /// Everything that one region has agreed on.
 #[derive(Clone, PartialEq, Eq)]

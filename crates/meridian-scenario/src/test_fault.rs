@@ -181,8 +181,8 @@ pub enum TestEffect {
     /// request. A call that then sends no request adds to `stale_cache_hits`. Needs version 5, and Python
     /// or Node.js.
     Idle(Span),
-    /// The effect of this call is not visible to the test's later requests. Only a request whose answer
-    /// then differs is affected, and counts for `skip` and `until`. Needs version 6.
+    /// The test's later requests see what this call changes as it was before. Only a request whose answer
+    /// depends on the call is affected, and counts for `skip` and `until`. Needs version 6.
     Hide(Hide),
 }
 
@@ -194,6 +194,9 @@ pub struct Hide {
     pub from: Option<String>,
     /// Their region. Default: that of the hidden call.
     pub region: Option<String>,
+    /// Affects only a call path that has already seen the write.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub again: bool,
 }
 
 impl TestEffect {

@@ -44,6 +44,7 @@ pub fn may_answer_at_once(operation: Operation, staleness: &Staleness, caught_up
 pub async fn serve(node: &impl KmsNode) -> Result<Response, CallError> {
     let operation = node.request().operation();
     if operation.is_write() {
+        check_against_stale_view(node).await?;
         return write(node).await;
     }
     let newest = Staleness::default();
@@ -62,6 +63,21 @@ pub async fn serve(node: &impl KmsNode) -> Result<Response, CallError> {
     // nothing is written.
     node.flush_usage().await;
     read(node).await
+}
+
+/// Fails a write that a fault lets miss an earlier one.
+async fn check_against_stale_view(node: &impl KmsNode) -> Result<(), CallError> {
+    if node.staleness().is_none() {
+        return Ok(());
+    }
+    // A follower that has not applied the earlier write yet would find nothing to hide.
+    if !barrier(node.member()).await {
+        return Err(CallError::NoLeader);
+    }
+    match node.stale_error().await {
+        Some(error) => Err(error.into()),
+        None => Ok(()),
+    }
 }
 
 /// Answers a read from what the region has agreed on, or from an older view if a fault says so.

@@ -114,8 +114,11 @@ pub trait KmsNode: Sync {
     /// What the client asks.
     fn request(&self) -> &Request;
 
-    /// How old the view is that answers a read, if a fault says so.
+    /// How old the view is that the request sees, if a fault says so.
     fn staleness(&self) -> &Staleness;
+
+    /// The error of that view, if the newest state gives another answer.
+    fn stale_error(&self) -> impl Future<Output = Option<KmsError>> + Send;
 
     /// Whether this node has confirmed since it started who leads. What it had applied and shown
     /// before, it may have to apply again: until then its view can be older than its last answer.

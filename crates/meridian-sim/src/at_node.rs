@@ -33,6 +33,8 @@ pub(crate) enum Need {
     LookAgain,
     /// A plan on a view of this age.
     Plan(Staleness, PlanAnswers),
+    /// The error that a write gets from its older view.
+    StaleError,
     /// The plan of an IAM request.
     IamPlan,
     /// Another region's answer.
@@ -58,6 +60,7 @@ pub(crate) enum WorldAnswer {
     Index(Option<u64>),
     Done(bool),
     Planned(Box<Result<Plan, KmsError>>),
+    StaleError(Option<Box<KmsError>>),
     IamPlanned(Box<Result<QueryPlan, IamError>>),
     Region(Option<PreflightAnswer>),
     Committed(Box<Result<(u64, CommitResult), NotCommitted>>),
@@ -230,6 +233,10 @@ impl KmsNode for KmsCall {
 
     fn staleness(&self) -> &Staleness {
         &self.staleness
+    }
+
+    async fn stale_error(&self) -> Option<KmsError> {
+        hear!(self.node, Need::StaleError, StaleError).map(|error| *error)
     }
 
     fn has_caught_up(&self) -> bool {

@@ -163,16 +163,11 @@ impl World {
         if let Some(call) = self.calls.get_mut(&id) {
             call.staleness = staleness.clone();
         }
-        if self.calls[&id].request.operation().is_write()
-            && let Some(error) = self.note_stale_answer(id)
-        {
-            return self.call_served(id, Err(error.into()));
-        }
         self.serve_client(id, staleness);
     }
 
     /// Notes the cause if staleness changes a call's answer. Returns the older state's error, if any.
-    fn note_stale_answer(&mut self, id: u64) -> Option<KmsError> {
+    pub(crate) fn note_stale_answer(&mut self, id: u64) -> Option<KmsError> {
         let stale = self.stale_answer(self.calls.get(&id)?)?;
         self.calls.get_mut(&id)?.stale_read = Some(stale.cause);
         stale.error

@@ -67,6 +67,10 @@ impl World {
                 let planned = self.plan((region, node), request, asker, &staleness, &answers);
                 Some(WorldAnswer::Planned(Box::new(planned)))
             }
+            Need::StaleError => {
+                let error = self.note_stale_answer(work.call);
+                Some(WorldAnswer::StaleError(error.map(Box::new)))
+            }
             Need::IamPlan => {
                 let Job::Iam(request) = &work.job else {
                     unreachable!("only an IAM request needs an IAM plan");

@@ -29,6 +29,7 @@ const KMS: &[&str] = &[
     "ops",
     "entry",
     "plan",
+    "preview",
     "iam",
 ];
 

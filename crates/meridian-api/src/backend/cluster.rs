@@ -29,6 +29,11 @@ pub trait Cluster: Send + Sync + 'static {
         0
     }
 
+    /// Whether the races of requests are being recorded.
+    fn finds_races(&self) -> bool {
+        false
+    }
+
     /// Whether a fault may apply to GetCallerIdentity in a region. If not, no region is asked.
     fn has_identity_fault(&self, _region: &str) -> bool {
         false

@@ -16,6 +16,10 @@ use crate::error::message_size::grpc_message;
 /// The header of every HTTP error that says whether the request certainly had no effect.
 pub(crate) const DEFINITE: &str = "x-meridian-definite";
 
+/// The header of an error that only stale data has caused. AWS has nothing like it, so only
+/// Meridian's own clients get it.
+pub(crate) const STALE: &str = "x-meridian-stale";
+
 /// Marks a response that is not sent: the server closes the connection instead.
 #[derive(Clone, Copy)]
 pub(crate) struct ResetConnection;

@@ -4,14 +4,16 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use http::HeaderMap;
 use http::request::Parts;
+use http::{HeaderMap, HeaderValue};
+use meridian_chaos::explain::Explanation;
 use meridian_kms::iam::{IamError, QueryRequest};
 use meridian_kms::{Caller, Reason, RegionName, Request, Response};
 
 use crate::audit::pending_record::{AuditLog, PendingRecord};
 use crate::backend::kms::Kms;
 use crate::backend::outcome_slot::OutcomeSlot;
+use crate::error::call_error::STALE;
 use crate::error::message_size::http_message;
 use crate::error::protocol_error::{CANCELLED, ProtocolError};
 use crate::observe::observer::{Observer, RefusedCall};
@@ -125,6 +127,20 @@ impl<'a> Observation<'a> {
     pub(crate) fn mark_lookup(&self, caller: &mut Caller) {
         if self.is_lookup() {
             caller.invocation = Some(Caller::LOOKUP.to_owned());
+        }
+    }
+
+    /// Tells Meridian's own clients that an error is stale, so that they retry no real one.
+    pub(crate) fn mark_stale_error(&self, headers: &mut HeaderMap) {
+        if !self.is_own_client || self.outcome == "ok" {
+            return;
+        }
+        let explanation = self.slot.get().and_then(|it| it.explanation);
+        if explanation
+            .as_ref()
+            .is_some_and(Explanation::is_stale_answer)
+        {
+            headers.insert(STALE, HeaderValue::from_static("true"));
         }
     }
 

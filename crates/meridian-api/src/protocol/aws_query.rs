@@ -181,7 +181,13 @@ async fn call(
     let now_ms = kms.as_ref().and_then(|kms| kms.now_ms());
     observation.set_query(logged_region, &caller, now_ms, request);
     if service == Service::Sts && request.action() == GET_CALLER_IDENTITY {
-        if let Some(kms) = kms.filter(|_| regions.cluster.has_identity_fault(region)) {
+        // The answer depends on the write that has created the access key.
+        let can_race = regions.cluster.finds_races()
+            && caller
+                .issued
+                .as_ref()
+                .is_some_and(|it| it.access_key_id.is_some());
+        if let Some(kms) = kms.filter(|_| can_race || regions.cluster.has_identity_fault(region)) {
             kms.query(caller.clone(), request.clone(), observation.slot.clone())
                 .await?;
         }

@@ -78,7 +78,7 @@ impl KmsApi {
             }
             let mut observation = self.observers.begin(request_id, &head);
             let context = &self.context;
-            let response = match protocol {
+            let mut response = match protocol {
                 Protocol::AwsJson => {
                     aws_json::answer(context, &mut head, pin!(body), &mut observation).await
                 }
@@ -94,6 +94,7 @@ impl KmsApi {
                         .await
                 }
             };
+            observation.mark_stale_error(response.headers_mut());
             match observation.finish() {
                 Err(error) if required_log.is_some() => {
                     let message = audit_failure(&error, "The request may have taken effect.");

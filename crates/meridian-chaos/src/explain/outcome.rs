@@ -91,6 +91,11 @@ impl Explanation {
         }
     }
 
+    /// Whether the true state would certainly have given another answer.
+    pub fn is_stale_answer(&self) -> bool {
+        self.cause == Cause::StaleRead && self.certainty == Certainty::Certain
+    }
+
     pub(super) fn new(cause: Cause, kind: ReasonKind, text: impl Into<String>) -> Explanation {
         Explanation {
             cause,

@@ -7,6 +7,9 @@ use serde_json::Value;
 
 const SHOWN_MEMBERS_MAX: usize = 4;
 const VALUE_BYTES_MAX: usize = 64;
+/// How much of a long text is shown, and how much of that comes before the first difference.
+const EXCERPT_CHARS: usize = 48;
+const CONTEXT_CHARS: usize = 16;
 
 pub(super) struct Difference {
     pub fresh: String,
@@ -86,13 +89,35 @@ impl<'a> Member<'a> {
             Value::Null => format!("no {name}"),
             Value::Array(items) => format!("{} {name}", items.len()),
             Value::String(text) if is_enum_value(text) => format!("{name}={text}"),
+            Value::String(text) => format!("{name}={}", Value::from(self.excerpt(text))),
             other => format!("{name}={}", shortened(other.to_string(), VALUE_BYTES_MAX)),
         }
+    }
+
+    /// Long texts, such as two policies, often have the same start and end.
+    fn excerpt(&self, text: &str) -> String {
+        let length = text.chars().count();
+        if length <= EXCERPT_CHARS {
+            return text.to_owned();
+        }
+        let [fresh, stale] = [self.fresh, self.stale].map(|it| it.as_str().unwrap_or_default());
+        let pairs = fresh.chars().zip(stale.chars());
+        let common = pairs.take_while(|(one, other)| one == other).count();
+        let start = common.saturating_sub(CONTEXT_CHARS);
+        let mut excerpt: String = text.chars().skip(start).take(EXCERPT_CHARS).collect();
+        if start > 0 {
+            excerpt.insert_str(0, "[...] ");
+        }
+        if start + EXCERPT_CHARS < length {
+            excerpt.push_str(" [...]");
+        }
+        excerpt
     }
 
     fn kind(&self) -> String {
         let length = |it: &Value| it.as_array().map_or(0, Vec::len);
         match self.stale {
+            Value::Array(items) if items.is_empty() => self.words(self.stale),
             _ if length(self.stale) < length(self.fresh) => format!("fewer {}", self.name),
             Value::Null | Value::Bool(_) => self.words(self.stale),
             Value::String(text) if is_enum_value(text) => self.words(self.stale),

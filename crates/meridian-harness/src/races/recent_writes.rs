@@ -44,7 +44,7 @@ pub(super) struct Found<'a> {
 
 impl RecentWrites {
     pub fn add(&mut self, write: Arc<Write>) {
-        let mut subjects: Vec<Subject> = write.delta.keys().into_iter().map(Subject::Key).collect();
+        let mut subjects: Vec<Subject> = write.delta.keys().map(Subject::Key).collect();
         subjects.extend(write.delta.aliases().cloned().map(Subject::Alias));
         if !subjects.is_empty() {
             subjects.push(Subject::AnyKey);

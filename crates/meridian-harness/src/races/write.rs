@@ -2,12 +2,14 @@
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use meridian_kms::{Answer, Key, KeyRef, Region, RegionName, WriteDelta};
+use meridian_kms::{Answer, Key, KeyRef, Moment, Region, RegionName, WriteDelta};
 use meridian_node::RequestPreview;
 
-use crate::trace::TracedRequest;
+use super::difference;
+use crate::trace::{Race, TracedRequest};
 
 /// A call path, and the error code of its stale answer. A write has one race for each.
 pub(crate) type RacePlace = (u64, Option<String>);
@@ -72,21 +74,26 @@ impl Write {
             .insert(place)
     }
 
-    /// A state of any region without this write.
-    fn hide_in(&self, mut state: Region) -> Region {
+    /// A state of any region, with the parts that this write changes as they were before or after it.
+    fn view(&self, newest: &Region, moment: Moment) -> Arc<Region> {
+        let mut state = newest.clone();
         if *state.name() == self.region {
-            state.revert(&self.delta);
+            state.revert(&self.delta, moment);
         }
-        if let Some(Replicated::Key(key, copies)) = &self.before
+        if let (Moment::Before, Some(Replicated::Key(key, copies))) = (moment, &self.before)
             && self.target_region.as_ref() == Some(state.name())
             && !copies.contains_key(state.name())
         {
             state.hide_key(key);
         }
-        match &self.before {
-            Some(before) => before.show_in(state),
+        let replicated = match moment {
+            Moment::Before => self.before.as_ref(),
+            Moment::After => self.after.get(),
+        };
+        Arc::new(match replicated {
+            Some(replicated) => replicated.show_in(state),
             None => state,
-        }
+        })
     }
 }
 
@@ -113,11 +120,27 @@ impl Replicated {
 pub(crate) struct StaleAnswer {
     /// The state that gives this answer.
     pub state: Arc<Region>,
-    pub(super) answer: Answer,
-    pub(super) fresh: Answer,
+    answer: Answer,
+    fresh: Answer,
 }
 
 impl StaleAnswer {
+    pub fn race(&self, write: &TracedRequest, request: &TracedRequest) -> Race {
+        let difference = difference::between(&self.fresh, &self.answer);
+        let is_error = self.answer.error_code().is_some();
+        // Many writes can cause the same error, but each leaves other data out.
+        let write_path = (!is_error).then_some(write.call_path);
+        let mut hasher = DefaultHasher::new();
+        (request.call_path, write_path, difference.kind).hash(&mut hasher);
+        Race {
+            id: hasher.finish(),
+            request: request.index,
+            answer: difference.fresh,
+            stale_answer: difference.stale,
+            is_error,
+        }
+    }
+
     pub fn place(&self, request: &TracedRequest) -> RacePlace {
         (
             request.call_path,
@@ -145,7 +168,7 @@ impl<'a> Comparison<'a> {
     /// The answer while a write is not visible, if the write changes it.
     pub fn without(&self, write: &Write) -> Option<StaleAnswer> {
         let answer_from = |state: &Arc<Region>| self.preview.answer(state, &self.newest);
-        let state = Arc::new(write.hide_in(Region::clone(&self.newest)));
+        let state = write.view(&self.newest, Moment::Before);
         if state.shares_all_data_with(&self.newest) {
             return None;
         }
@@ -154,11 +177,10 @@ impl<'a> Comparison<'a> {
         if !answer.is_noticed(fresh, self.preview.is_write()) {
             return None;
         }
-        // Replicated data goes back as a whole, so the view lacks later writes too. If their absence
-        // alone gives this answer, the race is theirs.
-        if let Some(after) = write.after.get()
-            && answer_from(&Arc::new(after.show_in(Region::clone(&self.newest)))) == answer
-        {
+        // The view also lacks later writes to the same parts. If their absence alone gives this answer,
+        // the race is theirs.
+        let after = write.view(&self.newest, Moment::After);
+        if !after.shares_all_data_with(&self.newest) && answer_from(&after) == answer {
             return None;
         }
         Some(StaleAnswer {

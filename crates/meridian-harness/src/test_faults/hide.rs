@@ -3,8 +3,8 @@
 use meridian_node::{InjectedState, Injection, RequestPreview};
 
 use super::ActiveFault;
-use crate::races::{Comparison, Race};
-use crate::trace::TracedRequest;
+use crate::races::Comparison;
+use crate::trace::{Race, TracedRequest};
 
 impl ActiveFault {
     /// Hides the trigger's effect from the newest attempt of a request, if that changes its answer.
@@ -33,8 +33,8 @@ impl ActiveFault {
             .iter()
             .find_map(|it| comparison.without(it))?;
         // Call paths are counted instead of requests, because a loop polls more or less often.
-        self.racing_places.insert(stale.place(request));
-        if self.racing_places.len() <= self.planned.skip {
+        let is_new = self.racing_places.insert(stale.place(request));
+        if self.racing_places.len() <= self.planned.skip || (hide.again && is_new) {
             return None;
         }
         // A client's own retry policy may repeat a request, so every attempt counts.
@@ -44,11 +44,12 @@ impl ActiveFault {
             return None;
         }
         self.attempts += 1;
-        let race = Race::new(request, &stale);
+        let race = stale.race(trigger, request);
         injection.stale = Some(InjectedState {
             fault: self.scoped.clone()?,
             state: stale.state,
             missed_write: trigger.operation.clone(),
+            authenticates: true,
         });
         Some(race)
     }

@@ -25,10 +25,6 @@ impl Report {
             if let State::Survived | State::Failed(_) = candidate.state {
                 tested.extend(candidate.tested_races.iter().copied());
             }
-            // No trace has a request that fails authentication.
-            if matches!(candidate.state, State::Failed(_)) && candidate.tested_races.is_empty() {
-                tested.extend(candidate.race.as_ref().map(|it| it.id));
-            }
         }
         let races = self.plan.races.iter();
         races

@@ -1,6 +1,7 @@
 //! Turns the races of a write into faults that give their stale answers.
 
 use meridian_chaos::{At, Effect, Part};
+use meridian_harness::trace::{Race, TracedRequest};
 use meridian_proto::v1::Stale;
 use meridian_scenario::test_fault::{Hide, Until};
 use meridian_scenario::{TestEffect, TestFault};
@@ -20,8 +21,7 @@ pub fn stale_reads(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     if write.kms_operation().is_none() {
         return late_principals(call, suite);
     }
-    let mut races = call.races();
-    let Some(first) = races.find(|(_, it)| it.region == write.region && !is_write(it)) else {
+    let Some(first) = first_read(call) else {
         return Vec::new();
     };
     let fault = TestFault {
@@ -35,6 +35,11 @@ pub fn stale_reads(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     let is_gradual = reported_delay(&write.operation).is_some();
     let variant = Variant::new("", fault).rare_if(is_gradual);
     vec![variant.for_race(KnownRace::new(write, first, suite))]
+}
+
+fn first_read<'a>(call: &Call<'a>) -> Option<(&'a Race, &'a TracedRequest)> {
+    call.races()
+        .find(|(_, it)| it.region == call.request.region && !is_write(it))
 }
 
 /// One for each region in which a request depends on a write to IAM.
@@ -71,5 +76,27 @@ pub(super) fn rare_staleness(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
             ..Variant::new(&race.request.to_string(), fault).for_race(race)
         });
     }
+    variants.extend(repeated_first_read(call));
     variants
+}
+
+/// The first read's own line gets its stale answer only before it has seen the write. A loop can
+/// also get it afterwards.
+fn repeated_first_read(call: &Call<'_>) -> Option<Variant> {
+    let (_, first) = first_read(call)?;
+    call.later().find(|it| {
+        it.index > first.index && it.call_path == first.call_path && it.is_like(first)
+    })?;
+    let fault = TestFault {
+        until: Some(Until {
+            requests: 1,
+            region: first.region.to_string(),
+        }),
+        ..call.fault(TestEffect::Hide(Hide {
+            from: Some(first.operation.clone()),
+            region: None,
+            again: true,
+        }))
+    };
+    Some(Variant::new("again", fault).rare_if(true).secondary())
 }

@@ -49,7 +49,12 @@ impl Search<'_> {
                 false => State::Failed(problem.severity),
             };
             finding.kind = Some(candidate.kind);
-            finding.race = finding.race.or_else(|| candidate.race.clone());
+            if let Some(race) = &candidate.race
+                && (race.fails_authentication() || candidate.tested_races.contains(&race.id))
+            {
+                candidate.tested_races.insert(race.id);
+                finding.race.get_or_insert_with(|| race.clone());
+            }
         }
         finding.sometimes = sometimes;
         // An error replaces a warning with the same cause.

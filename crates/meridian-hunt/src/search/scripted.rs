@@ -149,6 +149,10 @@ impl<'a> Scripted<'a> {
                 }
             }
             request.faults.clone_from(&active);
+            let mut races = self.fault_free.requests.iter().flat_map(|it| &it.races);
+            request.missed = races
+                .find(|it| !active.is_empty() && it.request == request.index)
+                .cloned();
             request.index = trace.requests.len();
             trace.requests.push(request);
         }

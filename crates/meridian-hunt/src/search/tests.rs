@@ -397,7 +397,8 @@ fn staleness_that_only_an_assertion_notices_is_a_warning() {
         ("ListKeys app:1<test:1", "stale-read"),
         (
             "ListKeys app:2<test:2; a us TagResource app:2<test:2",
-            "stale-read",
+            // The warning is for TagResource, which can miss the key too.
+            "stale-read stale-read?",
         ),
         ("Encrypt app:2<test:2", "stale-read"),
     ] {

@@ -21,10 +21,24 @@ impl<'a> Evidence<'a> {
 
     /// The IDs of the races that the last fault has tested. It was planned for `planned`.
     pub fn tested_races(&self, planned: &KnownRace) -> BTreeSet<u64> {
+        let fault = self.faults.len() - 1;
+        let seen = &self.trigger_request(fault).races;
         let mut tested = BTreeSet::new();
-        for request in self.reached(self.faults.len() - 1) {
+        for request in self.reached(fault) {
             tested.extend(request.missed.as_ref().map(|it| it.id));
-            tested.extend((request.call_path == planned.request.call_path).then_some(planned.id));
+            let mut codes = request.attempts.iter().map(|it| it.end.code());
+            let is_as_planned = match planned.is_error {
+                true => codes.any(|it| it == Some(&planned.stale_answer)),
+                // Where lag has kept the write away, there is nothing to hide, and so no race.
+                false => {
+                    codes.any(|it| it.is_none())
+                        && (request.missed.is_some()
+                            || seen.iter().all(|it| it.request != request.index))
+                }
+            };
+            if is_as_planned && request.call_path == planned.request.call_path {
+                tested.insert(planned.id);
+            }
         }
         tested
     }
@@ -63,6 +77,7 @@ impl<'a> Evidence<'a> {
             request: RacingRequest::new(fatal, self.suite),
             answer: same_call.end().code().unwrap_or("success").to_owned(),
             stale_answer: stale_answer.to_owned(),
+            is_error: true,
         })
     }
 

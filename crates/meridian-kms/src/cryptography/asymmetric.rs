@@ -82,9 +82,13 @@ pub(crate) fn decrypt(
     let named = source.key_id.map(str::to_owned);
     let key = region.admit_use_as(cx, source.operation, source.action(), &named)?;
     let algorithm = check(key, source.algorithm, source.context)?;
-    let plaintext: Option<Zeroizing<Vec<u8>>> = open(cx, key)?
-        .decrypt(algorithm, source.blob)
-        .map_err(|_| internal())?;
+    let private_key = open(cx, key)?;
+    let plaintext = match cx.effects.is_preview {
+        true => Some(Zeroizing::new(vec![0])),
+        false => private_key
+            .decrypt(algorithm, source.blob)
+            .map_err(|_| internal())?,
+    };
     Ok(Decrypted {
         key: key.key,
         material: None,

@@ -7,7 +7,6 @@ use super::feed::{FactKind, Feed};
 use crate::arn::{AccountId, KeyRef, RegionName};
 use crate::error::{ErrorCode, KmsError};
 use crate::identity::Account;
-use crate::request::Caller;
 
 impl Region {
     /// All accounts for which IAM was used, as far as this region has heard.
@@ -62,21 +61,6 @@ impl Region {
         let known = |id| older.accounts.get(id).cloned().unwrap_or_default();
         self.accounts = ids.map(|id| (*id, known(id))).collect();
         self
-    }
-
-    /// False if the caller has signed with an access key that is missing or inactive in this state.
-    pub fn knows_access_key(&self, caller: &Caller) -> bool {
-        let Some(issued) = &caller.issued else {
-            return true;
-        };
-        issued.access_key_id.as_ref().is_none_or(|id| {
-            let user = self
-                .accounts
-                .get(&caller.account)
-                .and_then(|it| it.with_id(&issued.id));
-            user.and_then(|it| it.access_keys()?.get(id))
-                .is_some_and(|key| key.active)
-        })
     }
 
     /// The regions that have yet to confirm something that IAM has changed.

@@ -1,8 +1,7 @@
-//! What one write has changed, and a view of a region in which only that write is not visible.
+//! What one write has changed, and views of a region in which those parts are as they were then.
 //!
-//! Tags, aliases, grants and key material are reverted one by one, so later writes stay visible.
-//! The shared properties of a key replicate as one value, and so does an IAM account. They can only
-//! go back as a whole.
+//! A part is the tags of one key, its grants, its policy, the region's aliases, and so on. Each part
+//! becomes visible by itself, but in the order of its writes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,43 +13,78 @@ use crate::arn::{AliasRef, KeyRef};
 use crate::key::{Alias, Key};
 use crate::key_store::{CustomKeyStore, StoreRef};
 use crate::region::Region;
-use crate::vec_map::VecMap;
 
-/// An entry of a map before and after a write. `None` stands for an absent entry.
-struct Changed<K, V> {
-    id: K,
-    before: Option<V>,
-    after: Option<V>,
+/// Just before a write, or just after it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Moment {
+    Before,
+    After,
 }
+
+#[derive(Clone, Copy)]
+struct Versions<T> {
+    before: T,
+    after: T,
+}
+
+impl<T> Versions<T> {
+    fn at(&self, moment: Moment) -> &T {
+        match moment {
+            Moment::Before => &self.before,
+            Moment::After => &self.after,
+        }
+    }
+}
+
+/// A changed entry of a map. `None` stands for an absent one.
+type Changed<K, V> = (K, Versions<Option<V>>);
 
 /// The changes of one write in its own region.
 pub struct WriteDelta {
     keys: Vec<Changed<KeyRef, Arc<Key>>>,
-    aliases: Vec<Changed<AliasRef, Alias>>,
     key_stores: Vec<Changed<StoreRef, Arc<CustomKeyStore>>>,
+    changed_aliases: Vec<AliasRef>,
+    /// All aliases of the region, if any has changed.
+    aliases: Option<Versions<OrdMap<AliasRef, Alias>>>,
 }
 
 impl WriteDelta {
     /// `key` tells the write from concurrent ones, if it is about a key.
     pub fn between(before: &Region, after: &Region, key: Option<KeyRef>) -> WriteDelta {
-        let is_own = |changed: KeyRef| key.is_none_or(|key| key == changed);
-        let keys = changes(&before.keys, &after.keys).filter(|it| is_own(it.id));
-        let aliases = changes(&before.aliases, &after.aliases);
+        let (mut changed_aliases, mut own_keys) = (Vec::new(), BTreeSet::from_iter(key));
+        for (id, alias) in changes(&before.aliases, &after.aliases) {
+            let account = id.account;
+            let targets = alias.before.iter().chain(&alias.after);
+            let targets = targets.map(|it| KeyRef {
+                account,
+                id: it.target,
+            });
+            if key.is_none_or(|key| targets.clone().any(|it| it == key)) {
+                own_keys.extend(targets);
+                changed_aliases.push(id);
+            }
+        }
+        let keys = changes(&before.keys, &after.keys);
         let key_stores = changes(before.key_stores(), after.key_stores());
         WriteDelta {
-            keys: keys.collect(),
-            aliases: aliases.filter(|it| it.targets().any(is_own)).collect(),
+            keys: keys
+                .filter(|(id, _)| key.is_none() || own_keys.contains(id))
+                .collect(),
             key_stores: key_stores.filter(|_| key.is_none()).collect(),
+            aliases: (!changed_aliases.is_empty()).then(|| Versions {
+                before: before.aliases.clone(),
+                after: after.aliases.clone(),
+            }),
+            changed_aliases,
         }
     }
 
-    pub fn keys(&self) -> BTreeSet<KeyRef> {
-        let targets = self.aliases.iter().flat_map(Changed::targets);
-        self.keys.iter().map(|it| it.id).chain(targets).collect()
+    pub fn keys(&self) -> impl Iterator<Item = KeyRef> {
+        self.keys.iter().map(|(id, _)| *id)
     }
 
     pub fn aliases(&self) -> impl Iterator<Item = &AliasRef> {
-        self.aliases.iter().map(|it| &it.id)
+        self.changed_aliases.iter()
     }
 
     pub fn changes_key_store(&self) -> bool {
@@ -59,38 +93,31 @@ impl WriteDelta {
 
     /// The key whose shared properties the write has changed, or may change by a replica's report.
     pub fn shared_key(&self) -> Option<KeyRef> {
-        self.keys.iter().find_map(|it| {
-            let (before, after) = (it.before.as_ref()?, it.after.as_ref()?);
-            (before.shared != after.shared || before.report != after.report).then_some(it.id)
+        self.keys.iter().find_map(|(id, key)| {
+            let (before, after) = (key.before.as_ref()?, key.after.as_ref()?);
+            (before.shared != after.shared || before.report != after.report).then_some(*id)
         })
     }
 }
 
-impl Changed<AliasRef, Alias> {
-    fn targets(&self) -> impl Iterator<Item = KeyRef> {
-        let aliases = self.before.iter().chain(&self.after);
-        aliases.map(|alias| target(&self.id, alias))
-    }
-}
-
 impl Region {
-    /// Reverts a write in this view, except for the shared properties of its key.
-    pub fn revert(&mut self, write: &WriteDelta) {
-        for Changed { id, before, .. } in &write.aliases {
-            self.show_alias(id, before.as_ref());
+    /// Sets the parts that a write has changed back to a moment, except for shared properties.
+    pub fn revert(&mut self, write: &WriteDelta, moment: Moment) {
+        if let Some(aliases) = &write.aliases {
+            self.aliases = aliases.at(moment).clone();
         }
-        for Changed { id, before, after } in &write.keys {
-            match (before, after) {
+        for (id, key) in &write.keys {
+            match (key.before.as_deref(), key.after.as_deref()) {
                 (Some(before), Some(after)) => {
-                    self.edit_key(id, |it| revert_key(it, before, after))
+                    self.edit_key(id, |it| revert_key(it, Versions { before, after }, moment));
                 }
-                (None, _) => self.hide_key(id),
-                // Time deletes a key, not a write.
-                (_, None) => {}
+                (None, _) if moment == Moment::Before => self.hide_key(id),
+                _ => {}
             }
         }
-        for Changed { id, before, .. } in &write.key_stores {
-            match before {
+        // Time goes on to change a key store after its write, so only the earlier version is known.
+        for (id, store) in write.key_stores.iter().filter(|_| moment == Moment::Before) {
+            match &store.before {
                 Some(store) => self.put_key_store(CustomKeyStore::clone(store)),
                 None => self.key_stores.remove(id),
             }
@@ -123,20 +150,6 @@ impl Region {
         }
     }
 
-    fn show_alias(&mut self, id: &AliasRef, alias: Option<&Alias>) {
-        if let Some(current) = self.aliases.remove(id) {
-            self.edit_key(&target(id, &current), |key| {
-                key.aliases.remove(&id.name);
-            });
-        }
-        if let Some(alias) = alias {
-            self.aliases.insert(id.clone(), alias.clone());
-            self.edit_key(&target(id, alias), |key| {
-                key.aliases.insert(id.name.clone());
-            });
-        }
-    }
-
     /// Changes a key in this view, and keeps its deadlines in step.
     pub(super) fn edit_key(&mut self, id: &KeyRef, edit: impl FnOnce(&mut Key)) {
         let Some(current) = self.key(id).cloned() else {
@@ -152,7 +165,7 @@ impl Region {
     }
 }
 
-fn revert_key(key: &mut Key, before: &Key, after: &Key) {
+fn revert_key(key: &mut Key, versions: Versions<&Key>, moment: Moment) {
     // Every field is named, so that a new one has to be handled here.
     let Key {
         description,
@@ -162,11 +175,11 @@ fn revert_key(key: &mut Key, before: &Key, after: &Key) {
         deletion,
         has_lost_policy,
         tags,
+        aliases,
         held,
         imports,
         grants,
-        // These follow the region's aliases and key stores.
-        aliases: _,
+        // It follows the key store.
         custody: _,
         // These belong to replication.
         shared: _,
@@ -179,46 +192,21 @@ fn revert_key(key: &mut Key, before: &Key, after: &Key) {
         created: _,
         managed_for: _,
     } = key;
-    revert_value(description, &before.description, &after.description);
-    revert_value(enabled, &before.enabled, &after.enabled);
-    revert_value(deletion, &before.deletion, &after.deletion);
-    revert_value(
-        has_lost_policy,
-        &before.has_lost_policy,
-        &after.has_lost_policy,
-    );
-    if before.policy != after.policy {
-        // The parsed form of a policy includes the consumers.
-        (*policy, *consumers) = (before.policy.clone(), before.consumers.clone());
-    }
-    revert_entries(tags, &before.tags, &after.tags);
-    revert_entries(held, &before.held, &after.held);
-    revert_entries(imports, &before.imports, &after.imports);
-    for Changed { id, before, .. } in changes(&before.grants, &after.grants) {
-        match before {
-            Some(grant) => grants.insert(id, grant),
-            None => grants.remove(&id),
+    /// Reverts these fields together, if the write has changed any of them.
+    macro_rules! revert_part {
+        ($($field:ident),+) => {
+            if $(versions.before.$field != versions.after.$field)||+ {
+                $($field.clone_from(&versions.at(moment).$field);)+
+            }
         };
     }
-}
-
-fn revert_value<T: Clone + PartialEq>(value: &mut T, before: &T, after: &T) {
-    if before != after {
-        value.clone_from(before);
-    }
-}
-
-fn revert_entries<K: Clone + Ord, V: Clone + PartialEq>(
-    map: &mut VecMap<K, V>,
-    before: &VecMap<K, V>,
-    after: &VecMap<K, V>,
-) {
-    map.retain(|id, _| before.contains_key(id) || !after.contains_key(id));
-    for (id, value) in before.iter() {
-        if after.get(id) != Some(value) {
-            map.insert(id.clone(), value.clone());
-        }
-    }
+    revert_part!(description);
+    revert_part!(enabled, deletion);
+    revert_part!(policy, consumers, has_lost_policy);
+    revert_part!(tags);
+    revert_part!(aliases);
+    revert_part!(held, imports);
+    revert_part!(grants);
 }
 
 fn changes<K: Clone + Ord, V: Clone + PartialEq>(
@@ -231,17 +219,7 @@ fn changes<K: Clone + Ord, V: Clone + PartialEq>(
             DiffItem::Update { old, new } => (old.0, Some(old.1), Some(new.1)),
             DiffItem::Remove(id, old) => (id, Some(old), None),
         };
-        Changed {
-            id: id.clone(),
-            before: before.cloned(),
-            after: after.cloned(),
-        }
+        let (before, after) = (before.cloned(), after.cloned());
+        (id.clone(), Versions { before, after })
     })
-}
-
-fn target(id: &AliasRef, alias: &Alias) -> KeyRef {
-    KeyRef {
-        account: id.account,
-        id: alias.target,
-    }
 }

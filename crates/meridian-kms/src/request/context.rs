@@ -74,7 +74,7 @@ pub struct PlanEffects<'a> {
     pub authorizing: Option<&'a Region>,
     /// The true state, if the request sees an older one. A grant token finds its grant there.
     pub newest: Option<&'a Region>,
-    /// Only the kind of answer matters, so slow keys and signatures are not generated.
+    /// Only the kind of answer matters, so the slow work with private keys is left out.
     pub is_preview: bool,
     /// Import tokens older than this, in milliseconds, count as expired.
     pub tokens_expire_after_ms: Option<u64>,

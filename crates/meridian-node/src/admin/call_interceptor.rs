@@ -2,6 +2,7 @@
 //! the region does, and can add faults or make calls of its own.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -82,6 +83,11 @@ impl CallInterceptor {
     /// Has this done before each call of a client. There can be only one.
     pub fn before_each_call(&self, before: BeforeCall, on_message: OnMessage) {
         self.regions.before_each_call(before, on_message);
+    }
+
+    /// Also intercepts a GetCallerIdentity that can have a race, which the port would answer itself.
+    pub fn intercept_all_races(&self) {
+        self.regions.finds_races.store(true, Ordering::Relaxed);
     }
 
     /// Makes a fault active, and returns once it is felt: nodes that it crashes are down.

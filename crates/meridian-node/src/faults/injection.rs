@@ -21,6 +21,8 @@ pub struct InjectedState {
     pub state: Arc<Region>,
     /// The operation of the write that the state lacks.
     pub missed_write: String,
+    /// An access key that the state lacks is rejected.
+    pub authenticates: bool,
 }
 
 impl InjectedState {

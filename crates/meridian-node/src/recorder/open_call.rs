@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use meridian_api::CallError;
 use meridian_chaos::Faults;
-use meridian_chaos::explain::{Cause, Certainty, RequestOutcome};
+use meridian_chaos::explain::{Explanation, RequestOutcome};
 use meridian_judge::history::{HistoryEvent, Invoked, Returned};
 use meridian_kms::{Caller, KeyRef, KmsArn, Operation, RegionName, Request, Response};
 use meridian_raft::NodeId;
@@ -129,8 +129,7 @@ impl OpenCall {
     pub fn record_outcome(&mut self, outcome: &RequestOutcome) {
         // A write that fails on stale data never reaches the region.
         let explanation = outcome.explanation.as_ref();
-        self.refused |= explanation
-            .is_some_and(|it| it.cause == Cause::StaleRead && it.certainty == Certainty::Certain);
+        self.refused |= explanation.is_some_and(Explanation::is_stale_answer);
         if !outcome.is_empty() {
             self.recorder.state().write_outcome(self.call, outcome);
         }

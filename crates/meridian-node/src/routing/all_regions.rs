@@ -1,6 +1,7 @@
 //! Routes a request to its region: directly to a node of this process, or else to another process.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
 
 use meridian_api::{Cluster, Kms};
@@ -24,6 +25,7 @@ pub struct AllRegions {
     directory: Arc<Directory>,
     faults: ActiveFaults,
     before_call: OnceLock<(BeforeCall, OnMessage)>,
+    pub finds_races: AtomicBool,
     generation: CurrentGeneration,
     starter: RegionStarterSlot,
 }
@@ -41,6 +43,7 @@ impl AllRegions {
             directory,
             faults,
             before_call: OnceLock::new(),
+            finds_races: AtomicBool::new(false),
             generation: generation.clone(),
             starter: RegionStarterSlot::default(),
         };
@@ -194,6 +197,10 @@ impl Cluster for AllRegions {
 
     fn client_skipped_ms(&self) -> i64 {
         self.faults.clock.client_skipped_ms()
+    }
+
+    fn finds_races(&self) -> bool {
+        self.finds_races.load(Ordering::Relaxed)
     }
 
     fn has_identity_fault(&self, region: &str) -> bool {

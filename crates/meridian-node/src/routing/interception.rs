@@ -128,6 +128,7 @@ impl InterceptedRegion {
         Some(RequestPreview {
             kms: self.region.pick()?,
             caller: caller.clone(),
+            unwrapped: Default::default(),
             request,
         })
     }

@@ -21,6 +21,7 @@ use meridian_serving::{
     stale_answer, view_of,
 };
 use tokio::sync::OnceCell;
+use zeroize::Zeroizing;
 
 use crate::serving::blocking_pool::Aborted;
 use crate::serving::forward;
@@ -31,6 +32,9 @@ use crate::state::raft_node::LeaderLookup;
 
 /// What the key that an operator makes is to be, if it has chosen.
 pub type MakeChosen<'a> = &'a (dyn Fn() -> Option<Chosen> + Sync);
+
+/// Lets the previews of one ImportKeyMaterial share one RSA operation.
+pub type UnwrappedMaterial = OnceLock<Option<Zeroizing<Vec<u8>>>>;
 
 pub struct ClientCall<'a> {
     services: &'a Arc<Services>,
@@ -92,12 +96,6 @@ impl<'a> ClientCall<'a> {
 
     /// Serves the call at the node that has received it.
     pub async fn serve(&mut self) -> Result<Response, CallError> {
-        if self.request.operation().is_write()
-            && !self.staleness.is_none()
-            && let Some(error) = self.note_stale_answer(&self.pinned_views())
-        {
-            return Err(error.into());
-        }
         // Pinned here, so that the large future is not copied into the next one.
         if let Some(answer) = self.services.reset.unless_reset(pin!(serve(&*self))).await {
             return answer;
@@ -188,15 +186,23 @@ impl<'a> ClientCall<'a> {
     }
 
     /// What the request would get from a view. This has no side effects.
-    pub fn preview(&self, view: &RequestView) -> Result<Answer, KmsError> {
+    pub fn preview(
+        &self,
+        view: &RequestView,
+        unwrapped: &UnwrappedMaterial,
+    ) -> Result<Answer, KmsError> {
         let (services, answers, mut entropy) = (self.services, PlanAnswers::default(), OsEntropy);
         let heard = services.node.heard(&view.state);
         let identity = services.authorization.identity(&heard, self.caller);
         let known = (services.authorization.known(&heard), identity.as_ref());
         let without_material = custom_key::without_material(self.request);
+        let unwrap = |token: &ImportToken, wrapped: &[u8]| {
+            unwrapped.get_or_init(|| token.unwrap(wrapped)).clone()
+        };
         let mut cx = self.context(&view.state, known, &answers, &mut entropy);
         cx.request = without_material.as_ref().unwrap_or(self.request);
         cx.effects = view.effects();
+        cx.wrapping.unwrap = &unwrap;
         // An older state may be from before the clock was advanced.
         cx.now = services.node.now(cx.effects.newest.unwrap_or(&view.state));
         view.state.preview(&mut cx)
@@ -209,7 +215,10 @@ impl<'a> ClientCall<'a> {
     /// Notes the cause if staleness changes the answer. Returns the older state's error, if any.
     fn note_stale_answer(&self, views: &PinnedViews<'_>) -> Option<KmsError> {
         let request = (self.caller, self.request);
-        let stale = stale_answer(views, &self.staleness, request, &|view| self.preview(view))?;
+        let unwrapped = UnwrappedMaterial::new();
+        let stale = stale_answer(views, &self.staleness, request, &|view| {
+            self.preview(view, &unwrapped)
+        })?;
         self.stale_read.get_or_init(|| stale.cause);
         stale.error
     }
@@ -334,6 +343,10 @@ impl KmsNode for ClientCall<'_> {
 
     fn staleness(&self) -> &Staleness {
         &self.staleness
+    }
+
+    async fn stale_error(&self) -> Option<KmsError> {
+        self.note_stale_answer(&self.pinned_views())
     }
 
     fn has_caught_up(&self) -> bool {

@@ -208,7 +208,9 @@ impl NodeKms {
         }
         let is_write = request.operation().is_write();
         let staleness = match &injection.stale {
-            Some(injected) if !injected.state.knows_access_key(caller) => {
+            Some(injected)
+                if injected.authenticates && !injected.state.knows_access_key(caller) =>
+            {
                 let code = AuthenticationError::UNRECOGNIZED_CLIENT.kms_code;
                 return (Err(CallError::injected(code, 400)), Some(injected.cause()));
             }

@@ -7,9 +7,10 @@ use std::sync::Arc;
 use meridian_chaos::{AuthenticationError, Staleness};
 use meridian_kms::iam::QueryRequest;
 use meridian_kms::{AliasRef, Answer, Caller, KeyRef, Region, Request};
+use meridian_proto::MemberValue;
 use meridian_serving::{RequestView, Views as _};
 
-use crate::serving::client_call::ClientCall;
+use crate::serving::client_call::{ClientCall, UnwrappedMaterial};
 use crate::serving::iam;
 use crate::serving::kms::NodeKms;
 
@@ -23,6 +24,7 @@ pub struct RequestPreview {
     pub(crate) kms: NodeKms,
     pub(crate) caller: Caller,
     pub(crate) request: AnyRequest,
+    pub(crate) unwrapped: UnwrappedMaterial,
 }
 
 impl RequestPreview {
@@ -57,7 +59,9 @@ impl RequestPreview {
             AnyRequest::Kms(request) if !self.is_write() => {
                 let header = request.ciphertext().and_then(meridian_crypto::parse);
                 header.map(|it| it.material_id).hash(hasher);
-                request.member("GrantTokens").is_some().hash(hasher);
+                if let Some(MemberValue::Texts(tokens)) = request.member("GrantTokens") {
+                    tokens.hash(hasher);
+                }
                 request.to_logged_json().hash(hasher);
                 (&self.caller.principal, &self.caller.issued).hash(hasher);
                 true
@@ -75,7 +79,10 @@ impl RequestPreview {
             }
             AnyRequest::Kms(request) => {
                 let call = ClientCall::new(services, caller, request, Staleness::default());
-                Answer::of(call.preview(&RequestView::older(state.clone(), newest.clone())))
+                Answer::of(call.preview(
+                    &RequestView::older(state.clone(), newest.clone()),
+                    &self.unwrapped,
+                ))
             }
             AnyRequest::Query(request) => match iam::plan_stale(services, caller, request, state) {
                 Ok(_) => Answer::Accepted,

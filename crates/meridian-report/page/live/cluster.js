@@ -7,9 +7,9 @@ export class CallError extends Error {
   name = "CallError";
 
   /** Without an answer there is no status. An error that is definite has changed nothing. */
-  constructor(message, { status, code, isDefinite = false, requestId, cause } = {}) {
+  constructor(message, { status, code, isDefinite = false, isStale = false, requestId, cause } = {}) {
     super(message, { cause });
-    Object.assign(this, { status, code, isDefinite, requestId });
+    Object.assign(this, { status, code, isDefinite, isStale, requestId });
   }
 }
 
@@ -85,7 +85,9 @@ function refusal({ status, headers }, text) {
   const definite = headers.get("x-meridian-definite");
   const isDefinite = definite ? definite === "true" : status < 500;
   const requestId = headers.get("x-amzn-requestid");
-  return new CallError(message ?? error ?? code ?? text, { status, code, isDefinite, requestId });
+  const isStale = headers.has("x-meridian-stale");
+  const details = { status, code, isDefinite, isStale, requestId };
+  return new CallError(message ?? error ?? code ?? text, details);
 }
 
 function parsed(text) {

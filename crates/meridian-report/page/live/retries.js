@@ -52,8 +52,8 @@ const WRITES = {
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @param {CallError} error */
-const isTransient = ({ name, status, code }) =>
-  name === "CallError" && (!status || status >= 500 || code === "ThrottlingException");
+const isTransient = ({ name, status, code, isStale }) =>
+  name === "CallError" && (isStale || !status || status >= 500 || code === "ThrottlingException");
 
 /**
  * The API with retries. Operations that this file does not name are sent once.

@@ -8,7 +8,7 @@
  * @property {(method: string, path: string, body?: object) => Promise<any>} administer
  * @property {(path: string, signal?: AbortSignal) => Promise<Response>} open
  *
- * @typedef {Error & { status?: number, code?: string, requestId?: string, isDefinite?: boolean }} CallError
+ * @typedef {Error & { status?: number, code?: string, requestId?: string, isDefinite?: boolean, isStale?: boolean }} CallError
  */
 
 /**

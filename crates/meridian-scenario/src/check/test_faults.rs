@@ -1,6 +1,7 @@
 //! Mistakes in the tests and test faults of a scenario.
 
 use meridian_chaos::{At, AuthenticationError, Fault, Nodes, Service, UNAVAILABLE};
+use meridian_kms::iam::GET_CALLER_IDENTITY;
 use meridian_kms::{ErrorCode, Operation, RegionName};
 use meridian_proto::v1;
 
@@ -126,7 +127,10 @@ impl Check<'_> {
 }
 
 fn hidden_write(fault: &TestFault, hide: &Hide) -> Result<(), String> {
-    hide.from.as_deref().map_or(Ok(()), check_trigger)?;
+    hide.from
+        .as_deref()
+        .filter(|it| *it != GET_CALLER_IDENTITY)
+        .map_or(Ok(()), check_trigger)?;
     hide.region.as_deref().map_or(Ok(()), region)?;
     if Operation::from_name(&fault.operation).is_some_and(|it| !it.is_write()) {
         return Err(format!(

@@ -1,10 +1,8 @@
 //! `meridian key create`: a key with its replicas, first material and alias.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use futures::future::join_all;
 use meridian_client::import::Import;
 use meridian_client::key_set::KeySet;
 use meridian_client::key_writes::{create, create_alias, new_key_id};
@@ -23,9 +21,6 @@ use super::timeout::TimeoutArgs;
 use crate::console::Console;
 use crate::failure::advice;
 use crate::report;
-
-/// How long to wait for stale reads to show the new key. A fault can hide it for any time.
-const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Args)]
 pub struct CreateArgs {
@@ -184,9 +179,7 @@ pub async fn run(
         create_alias(&key, alias, existing.is_some()).await?;
     }
     let name = alias.as_ref().unwrap_or(&key.key_id);
-    let visible = join_all(key.regions.iter().map(|it| key_state::describe(it, name)));
-    // The key is complete, whatever these reads return.
-    let _ = tokio::time::timeout(VISIBILITY_TIMEOUT, visible).await;
+    key_state::wait_until_visible(&key.regions, name).await;
     console.say("");
     let set = watch.with_faults().await;
     match abandoned.filter(|_| console.is_json()) {

@@ -10,7 +10,7 @@ use meridian_client::key_set::{
 };
 use meridian_client::material::MaterialSource;
 use meridian_client::watch::Watch;
-use meridian_client::{Cluster, key_writes};
+use meridian_client::{Cluster, key_state, key_writes};
 use meridian_proto::v1::KeySetState;
 
 use super::conditions::{WAITING_FOR_ACKNOWLEDGEMENTS, ready_primary};
@@ -83,6 +83,7 @@ pub async fn run(
             watch.with_faults().await,
         ));
     }
+    key_state::wait_until_visible(&key.regions, &key.key_id).await;
     let document = report::document(&key, watch.with_faults().await);
     match args.watch {
         true => console.event(&document),

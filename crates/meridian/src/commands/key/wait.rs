@@ -2,10 +2,10 @@
 
 use clap::builder::PossibleValuesParser;
 use clap::{ArgGroup, Args};
-use meridian_client::Cluster;
 use meridian_client::key_set::{KeySet, NON_CURRENT, material, short};
 use meridian_client::locate::{Located, served_region};
 use meridian_client::watch::Watch;
+use meridian_client::{Cluster, key_state};
 use meridian_kms::{KeyState, MaterialState};
 use meridian_proto::v1::KeySetState;
 
@@ -68,6 +68,7 @@ pub async fn run(cluster: &Cluster, console: Console, args: WaitArgs) -> anyhow:
     spread
         .wait_in(&regions, &goal, is_reached, &mut watch)
         .await?;
+    key_state::wait_until_visible(&key.choose(&regions)?, &key.key_id).await;
     console.say(format!("{goal} in {}", regions.join(", ")));
     if console.is_json() {
         wait_for_first_states(&key, &mut watch).await?;

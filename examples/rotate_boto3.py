@@ -21,8 +21,9 @@ from botocore.config import Config  # type: ignore[import-untyped]
 from wrapping import WRAPPING_ALGORITHM, WRAPPING_KEY_SPEC, wrap
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-2")
-# KMS is eventually consistent: even after one read has seen a change, the next one may miss it.
+# KMS is eventually consistent: even after one request has seen a change, the next may miss it.
 NOT_YET = ("NotFoundException", "KMSInvalidStateException")
+MATERIAL_NOT_YET = ("IncorrectKeyMaterialException", *NOT_YET)
 # How many listings must lack a key before CreateKey is sent again.
 SEARCHES = 20
 
@@ -137,9 +138,12 @@ class ImportedKeys:
             WrappingAlgorithm=WRAPPING_ALGORITHM,
             WrappingKeySpec=WRAPPING_KEY_SPEC,
         )
+        # An import can miss the material's ID although a read has shown it.
+        retry_on = MATERIAL_NOT_YET if import_type == "EXISTING_KEY_MATERIAL" else NOT_YET
         imported = self.call(
             region,
             "import_key_material",
+            retry_on,
             KeyId=key,
             ImportType=import_type,
             ImportToken=parameters["ImportToken"],

@@ -25,8 +25,9 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "proto"))
 messages, services = grpc.protos_and_services("meridian/v1/kms.proto")
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-2")
-# KMS is eventually consistent: even after one read has seen a change, the next one may miss it.
+# KMS is eventually consistent: even after one request has seen a change, the next may miss it.
 NOT_YET = ("NotFoundException", "KMSInvalidStateException")
+MATERIAL_NOT_YET = ("IncorrectKeyMaterialException", *NOT_YET)
 # How many listings must lack a key before CreateKey is sent again.
 SEARCHES = 20
 REQUEST_TIMEOUT_S = 10
@@ -141,6 +142,10 @@ class ImportedKeys:
             next(backoff)
         for region in self.regions:
             self.wait(region, key, lambda it: it.current_key_material_id == material_id)
+            # The stream is never stale, so other requests can lag behind it.
+            backoff = self.backoff(f"the rotation in {region}")
+            while self.describe(region, key).current_key_material_id != material_id:
+                next(backoff)
 
     def start_rotation(self, key: str) -> bool:
         try:
@@ -161,9 +166,12 @@ class ImportedKeys:
             wrapping_algorithm=WRAPPING_ALGORITHM,
             wrapping_key_spec=WRAPPING_KEY_SPEC,
         )
+        # An import can miss the material's ID although a read has shown it.
+        retry_on = MATERIAL_NOT_YET if import_type == "EXISTING_KEY_MATERIAL" else NOT_YET
         imported = self.call(
             region,
             "ImportKeyMaterial",
+            retry_on,
             key_id=key,
             import_type=import_type,
             import_token=parameters.import_token,
@@ -171,6 +179,9 @@ class ImportedKeys:
             expiration_model="KEY_MATERIAL_DOES_NOT_EXPIRE",
         )
         return str(imported.key_material_id)
+
+    def describe(self, region: str, key: str) -> Any:
+        return self.call(region, "DescribeKey", key_id=key).key_metadata
 
     def wait(self, region: str, key: str, is_ready: Callable[[Any], bool]) -> Any:
         """Returns the first KeySetState that is ready. Reopens the stream if it breaks."""

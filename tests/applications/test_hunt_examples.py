@@ -56,6 +56,8 @@ class Removal:
     # The rule of the finding, or a part of the scenario's output.
     expected: str | None = None
     last_step: str | None = None
+    # Removes code that would make up for the first edit.
+    second_edit: tuple[str, str] | None = None
 
     def sources(self, default):
         """The name of each example, and its source before and after the removal."""
@@ -65,8 +67,20 @@ class Removal:
             if self.last_step:
                 check = ROTATION_CHECKS[example] if self.last_step == ROTATE else "pass"
                 source = replace_once(source, self.last_step, f"{self.last_step}; {check}; return")
-            yield example, source, replace_once(source, *edit)
+            edited = replace_once(source, *edit)
+            if self.second_edit:
+                edited = replace_once(edited, *self.second_edit)
+            yield example, source, edited
 
+
+IMPORT_RETRY = ('("IncorrectKeyMaterialException", *NOT_YET)', "NOT_YET")
+MATERIAL_ID_WAIT = {
+    "boto3": ("self.material_state(region, key, material_id) is None", "False"),
+    "grpc": (
+        "self.wait(region, key, lambda it: material_state(it, material_id) is not None)",
+        "pass",
+    ),
+}
 
 HARMFUL = [
     Removal(
@@ -116,23 +130,19 @@ HARMFUL = [
     ),
     Removal(
         "repeated import",
-        ('"IncorrectKeyMaterialException"', "None"),
+        ('!= "IncorrectKeyMaterialException"', "is not None"),
         "lost-answers",
         "not-idempotent",
         REPLICATE,
     ),
+    Removal("retry of an import", IMPORT_RETRY, "late-reads", "stale-read", ROTATE_UNCHECKED),
     Removal(
-        "wait for the material ID",
-        {
-            "boto3": ("self.material_state(region, key, material_id) is None", "False"),
-            "grpc": (
-                "self.wait(region, key, lambda it: material_state(it, material_id) is not None)",
-                "pass",
-            ),
-        },
+        "wait for the material ID and retry",
+        MATERIAL_ID_WAIT,
         "slow-regions",
         "replication-lag",
         ROTATE,
+        second_edit=IMPORT_RETRY,
     ),
     Removal(
         "wait for the key to exist",
@@ -157,6 +167,13 @@ HARMFUL = [
         "replication-lag",
         ROTATE,
     ),
+    Removal("retry of Decrypt", ('"InvalidCiphertextException", ', ""), "late-reads", "stale-read"),
+    Removal(
+        "retry of Decrypt for a missing key",
+        dict.fromkeys(EXAMPLES, ('"AccessDeniedException", *NOT_YET', "*NOT_YET")),
+        "late-reads",
+        "stale-read",
+    ),
 ]
 
 # These do harm under faults that a hunt does not try.
@@ -171,23 +188,6 @@ NOT_FOUND = [
         ],
         "the number was 2",
         CREATE,
-    ),
-    # A hunt hides imported material, but not its ID. A read that misses both gets this error.
-    Removal(
-        "retry of Decrypt",
-        ('"InvalidCiphertextException", ', ""),
-        [
-            fault(
-                "Decrypt", {"refuse": {"code": "InvalidCiphertextException", "attempts": 1}}, call=2
-            )
-        ],
-        "InvalidCiphertextException",
-    ),
-    Removal(
-        "retry of Decrypt for a missing key",
-        dict.fromkeys(EXAMPLES, ('"AccessDeniedException", *NOT_YET', "*NOT_YET")),
-        [fault("Decrypt", {"refuse": {"code": "AccessDeniedException", "attempts": 1}})],
-        "AccessDeniedException",
     ),
     # A hunt does not break streams.
     Removal(
@@ -252,6 +252,13 @@ HARMLESS = [
         {"boto3": ("attempts=3", "attempts=1"), "grpc": ("json.dumps(SERVICE_CONFIG)", '"{}"')},
         "refused-calls,lost-answers",
     ),
+    # The import is retried until the replica knows the ID.
+    Removal(
+        "wait for the material ID",
+        MATERIAL_ID_WAIT,
+        "slow-regions",
+        last_step=ROTATE_UNCHECKED,
+    ),
 ]
 
 
@@ -292,6 +299,13 @@ def run_scenario(directory, source, faults, code):
 def test_an_example_survives(tmp_path, name):
     result = hunt(tmp_path, PROGRAMS[name], code=0)
     assert result["survives"], result["printed"]
+
+
+@pytest.mark.parametrize("name", PROGRAMS)
+def test_an_example_survives_every_race(tmp_path, name):
+    options = ("--only=stale-read,replication-lag", "--fail-on=warning")
+    result = hunt(tmp_path, PROGRAMS[name], *options, code=0)
+    assert result["survives"] and result["races"] and not result["gaps"], result["printed"]
 
 
 @each(HARMFUL)

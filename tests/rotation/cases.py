@@ -8,7 +8,7 @@ from story_faults import FAULTS
 
 CLIENTS = {"cli": Cli, "boto3": Boto3, "grpc": Grpc, "console": Console}
 # The cheapest values come first, and are preferred.
-PROFILES = ("instant", "aws-typical", "aws-worst")
+PROFILES = ("instant", "aws-typical", "always-stale", "aws-worst")
 CLUSTERS = ("up", "nodes")
 
 
@@ -30,6 +30,7 @@ QUICK = [
     Case("boto3", "instant", "cut_link", "import_new", "nodes"),
     Case("boto3", "instant", "crashed_leader", "import", "up"),
     Case("grpc", "aws-worst", "none", None, "up"),
+    Case("grpc", "always-stale", "lost_response", "import_new", "up"),
     Case("grpc", "instant", "crashed_primary", "rotate", "up"),
     Case("console", "instant", "throttling", "import_new", "up"),
 ]

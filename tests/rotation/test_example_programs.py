@@ -14,8 +14,9 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["rotate_boto3.py", "rotate_grpc.py"])
-def test_an_example_survives_typical_lag_and_short_pages(name, tmp_path):
-    faults = ["--profile=aws-typical", *(f"--fault=short-pages {it}" for it in REGIONS)]
+@pytest.mark.parametrize("profile", ["aws-typical", "always-stale"])
+def test_an_example_survives_lag_and_short_pages(name, profile, tmp_path):
+    faults = [f"--profile={profile}", *(f"--fault=short-pages {it}" for it in REGIONS)]
     command = [binary(), "test", "--skip-waits", *faults, "--", sys.executable, EXAMPLES / name]
     finished = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     output = finished.stdout + finished.stderr

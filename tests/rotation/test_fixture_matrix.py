@@ -60,6 +60,10 @@ def test_the_helper_creates_one_key_that_works_everywhere(case, built, cluster, 
         story.observer.http("PUT", f"/chaos/profile/{case.profile}")
         key = story.create_everywhere()
     marks = {it.get("client") for it in story.observer.requests()}
+    if case.profile == "always-stale":
+        # This lag is short enough for the helper to wait it out.
+        for kms in story.kms.values():
+            calls.encrypt(kms, "alias/orders")
 
     story.observer.http("PUT", "/chaos/profile/instant")
     clients = list(story.kms.values())

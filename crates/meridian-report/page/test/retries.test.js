@@ -45,6 +45,16 @@ test("an alias of another key is still an error after a lost response", async ()
   await assert.rejects(second, { code: "AlreadyExistsException" });
 });
 
+test("a write that has missed an earlier write is retried", async () => {
+  await page.administer("POST", "/chaos/faults", { region: US, stale: { by_ms: 60_000, writes: true } });
+  const reports = [];
+  const healing = withRetries(page, (it) => {
+    if (reports.push(it) === 1) void page.administer("DELETE", "/chaos/faults");
+  });
+  await healing.kms(US, "CreateAlias", { AliasName: "alias/stale", TargetKeyId: await createKey() });
+  assert.equal(reports[0], `CreateAlias in ${US} got NotFoundException. Retrying…`);
+});
+
 test("a rotation that has finished before the retry is not repeated", async () => {
   let rotations = 0;
   async function kms(_, operation) {

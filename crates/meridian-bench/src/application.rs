@@ -46,6 +46,42 @@ pub async fn encrypt(calls: u64, refused: bool) -> anyhow::Result<()> {
     Load::new(callers, Vec::new()).requests(calls).await
 }
 
+/// Each round tags a key, lists its tags, and encrypts eight times. The first `keys` rounds each
+/// create a new key for that.
+///
+/// # Errors
+/// A call fails.
+pub async fn write_and_read(rounds: u64, keys: u64) -> anyhow::Result<()> {
+    let endpoint = std::env::var("AWS_ENDPOINT_URL_KMS").context("AWS_ENDPOINT_URL_KMS")?;
+    let mut http = Http1::connect(endpoint.trim_start_matches("http://"), Bytes::new()).await?;
+    let mut calls = 0_u64;
+    let mut call = async |operation: &str, body: Value| {
+        calls += 1;
+        let id = format!("00000000-0000-4000-8000-{calls:012x}");
+        let request = post(REGION, operation, &body);
+        http.repeat(
+            std::str::from_utf8(&request)?
+                .replace(INVOCATION_ID, &id)
+                .into(),
+        );
+        anyhow::Ok(http.send().await?.to_vec())
+    };
+    let mut key = Value::Null;
+    for round in 0..rounds {
+        if round < keys {
+            let created: Value = serde_json::from_slice(&call("CreateKey", json!({})).await?)?;
+            key = created["KeyMetadata"]["KeyId"].clone();
+        }
+        let tag = json!({"TagKey": "round", "TagValue": round.to_string()});
+        call("TagResource", json!({"KeyId": key, "Tags": [tag]})).await?;
+        call("ListResourceTags", json!({"KeyId": key})).await?;
+        for _ in 0..8 {
+            call("Encrypt", json!({"KeyId": key, "Plaintext": "aGVsbG8="})).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Gives each request an invocation ID of its own, as the SDKs of AWS do.
 struct Caller {
     http: Http1,

@@ -24,6 +24,9 @@ pub enum Serve {
         #[arg(long)]
         refused: bool,
     },
+    /// Change keys and use them, as an application under `meridian test`
+    #[command(name = "write-and-read", hide = true)]
+    WriteAndRead { rounds: u64, keys: u64 },
 }
 
 impl Serve {
@@ -36,6 +39,7 @@ impl Serve {
             Serve::Null => serve(null::router()).await,
             Serve::Floor => serve(floor::router()).await,
             Serve::Application { calls, refused } => application::encrypt(calls, refused).await,
+            Serve::WriteAndRead { rounds, keys } => application::write_and_read(rounds, keys).await,
         }
     }
 }

@@ -19,6 +19,7 @@ pub mod memory;
 mod moto;
 mod pending_rotation;
 mod policy_wildcards;
+mod races;
 mod request_log;
 mod reset;
 mod seed;
@@ -75,6 +76,8 @@ pub enum Benchmark {
     RefusedCalls,
     /// Memory of `meridian test` with a million calls
     MillionCalls,
+    /// A run that finds its races, against one that does not
+    Races,
     /// A simulated scenario against one with a tenth of the steps
     LongScenario,
     /// A simulated workload against one with a tenth of the requests
@@ -131,6 +134,7 @@ impl Benchmark {
             Benchmark::LongReport => "The report of a long simulated run with faults",
             Benchmark::RefusedCalls => "`meridian test`: refused calls against answered ones",
             Benchmark::MillionCalls => "`meridian test`: memory of a long run",
+            Benchmark::Races => "`meridian test`: finding the races of a run",
             Benchmark::LongScenario => "A simulated scenario against one with a tenth of the steps",
             Benchmark::LongWorkload => "A simulated workload against a tenth of the requests",
             Benchmark::Simulate => "`meridian simulate`: all cores against one thread",
@@ -170,6 +174,7 @@ impl Benchmark {
             Benchmark::LongReport => long_report::run(effort, report).await,
             Benchmark::RefusedCalls => test_run::refused(effort, report).await,
             Benchmark::MillionCalls => test_run::memory(effort, report).await,
+            Benchmark::Races => races::run(effort, report).await,
             Benchmark::LongScenario => long_scenario::run(effort, report).await,
             Benchmark::LongWorkload => long_workload::run(effort, report).await,
             Benchmark::Simulate => simulate::run(effort, report).await,

@@ -60,7 +60,7 @@ fn test_command<'a>(application: &'a str, calls: &'a str) -> [&'a str; 9] {
     ]
 }
 
-fn this_program() -> anyhow::Result<String> {
+pub(super) fn this_program() -> anyhow::Result<String> {
     let path = std::env::current_exe()?;
     Ok(path
         .to_str()

@@ -91,7 +91,7 @@ WITHOUT_OWN_RULE = {
         GenerateMac GetKeyLastUsage GetKeyPolicy GetKeyRotationStatus GetParametersForImport
         GetPublicKey ReEncrypt Sign Verify VerifyMac""",
     "it depends on no state": "GenerateRandom",
-    "the cluster has no stale view of key stores": """
+    "they need a key store, and test_race_pairs.py has their races": """
         ConnectCustomKeyStore CreateCustomKeyStore DeleteCustomKeyStore DisconnectCustomKeyStore
         UpdateCustomKeyStore""",
 }

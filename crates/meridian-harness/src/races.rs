@@ -64,13 +64,19 @@ impl RaceFinder {
         let found = writes.find(preview.reads(&comparison.newest));
         for write in found.writes {
             let writer = &mut earlier[write.request];
+            // A test that checks the result itself also expects the operation to be complete.
+            if !writer.awaited_in.contains(&request.region) && comparison.needs_end_of(write) {
+                writer.awaited_in.push(request.region.clone());
+            }
             if !request.shares_faults_with(writer) {
                 continue;
             }
             trace.exceeds_look_back |= found.has_older;
-            if let Some(stale) = comparison.without(write)
-                && write.is_first_race(stale.place(request))
+            let mut places = write.places();
+            if let Some(stale) =
+                comparison.without(write, |it| !places.contains(&it.place(request)))
             {
+                places.insert(stale.place(request));
                 let race = stale.race(writer, request);
                 writer.races.push(race);
             }

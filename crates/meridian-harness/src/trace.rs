@@ -147,6 +147,9 @@ pub struct TracedRequest {
     /// For a write: the later requests whose answers depend on it, in their order.
     #[serde(skip)]
     pub races: Vec<Race>,
+    /// For a write that goes on after its response: the regions in which an answer depends on its end.
+    #[serde(skip)]
+    pub awaited_in: Vec<RegionName>,
     /// Set if the test fault `hide` has changed its answer.
     #[serde(skip)]
     pub missed: Option<Race>,

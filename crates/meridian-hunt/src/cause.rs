@@ -105,7 +105,7 @@ impl Rule {
             ),
             Rule::StaleRead => (
                 "stale-read",
-                "KMS is eventually consistent: after a write, retry the read until it shows the change.",
+                "KMS is eventually consistent: after a write, retry a request until it sees the change.",
             ),
             Rule::ReplicationLag => (
                 "replication-lag",

@@ -1,6 +1,7 @@
 //! Says what a fault does, as the end of a sentence that begins with "if".
 
 use meridian_chaos::{At, Effect};
+use meridian_kms::Operation;
 use meridian_proto::v1::Fault;
 use meridian_proto::v1::stretch::Phase;
 use meridian_scenario::test_fault::{Hide, OperatorAction};
@@ -60,7 +61,8 @@ fn describe(fault: &TestFault) -> String {
             let there = there
                 .as_ref()
                 .map_or(String::new(), |it| format!(" in {it}"));
-            match fault.skip.is_some() || *again {
+            let is_write = Operation::from_name(from).is_some_and(Operation::is_write);
+            match !is_write && (fault.skip.is_some() || *again) {
                 true => format!(
                     "{from}{there} misses the effect of {call} after another request has seen it"
                 ),

@@ -157,7 +157,8 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         requests: fault_free.trace.requests.len(),
         took: fault_free.took,
     });
-    let suite = Suite::of(&fault_free.trace);
+    let mut suite = Suite::of(&fault_free.trace);
+    suite.watches_keys = fault_free.has_watched_keys;
     let progress = RefCell::new(Progress {
         plan: Plan::new(Kind::selected(&options.only), &suite, &fault_free.trace),
         findings: Vec::new(),

@@ -137,6 +137,8 @@ impl<'a> Call<'a> {
 pub struct Suite {
     /// Whether a test runner reported.
     pub has_tests: bool,
+    /// Whether the application has opened a stream.
+    pub watches_keys: bool,
     /// Whether the application has a key or makes a call in a second region.
     pub is_multi_region: bool,
     /// Equal for the cases of one test function that make the same requests.

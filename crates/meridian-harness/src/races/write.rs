@@ -3,9 +3,9 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use meridian_kms::{Answer, Key, KeyRef, Moment, Region, RegionName, WriteDelta};
+use meridian_kms::{Answer, Key, KeyRef, Moment, Operation, Region, RegionName, WriteDelta};
 use meridian_node::RequestPreview;
 
 use super::difference;
@@ -27,6 +27,7 @@ pub(crate) struct Write {
     /// The index of its request in the trace.
     pub request: usize,
     pub(super) call_path: u64,
+    operation: Option<Operation>,
     region: RegionName,
     /// The region of a new replica or a new primary.
     target_region: Option<RegionName>,
@@ -58,6 +59,7 @@ impl Write {
         Some(Write {
             request: request.index,
             call_path: request.call_path,
+            operation: request.kms_operation(),
             region: request.region.clone(),
             target_region: request.target_region.clone(),
             delta,
@@ -67,11 +69,32 @@ impl Write {
         })
     }
 
-    pub(super) fn is_first_race(&self, place: RacePlace) -> bool {
-        self.races
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .insert(place)
+    /// Where it has a race already.
+    pub(super) fn places(&self) -> MutexGuard<'_, BTreeSet<RacePlace>> {
+        self.races.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A state of any region while this write is in progress, if it goes on after its response.
+    fn view_in_progress(&self, newest: &Region) -> Option<Region> {
+        let Some(before @ Replicated::Key(key, _)) = &self.before else {
+            return None;
+        };
+        let (mut state, is_own) = (newest.clone(), *newest.name() == self.region);
+        match (self.operation?, &self.target_region) {
+            (Operation::ReplicateKey, Some(to)) if to == newest.name() => state.show_creating(key),
+            (Operation::RotateKeyOnDemand, _) if is_own => {
+                state.revert_shared_properties(self.delta.key_after(key)?)
+            }
+            (Operation::UpdatePrimaryRegion, Some(to)) if is_own => {
+                state = before.show_in(state);
+                state.show_updating(key, to);
+            }
+            (Operation::RotateKeyOnDemand | Operation::UpdatePrimaryRegion, _) => {
+                state = before.show_in(state)
+            }
+            _ => return None,
+        }
+        Some(state)
     }
 
     /// A state of any region, with the parts that this write changes as they were before or after it.
@@ -165,28 +188,44 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// The answer while a write is not visible, if the write changes it.
-    pub fn without(&self, write: &Write) -> Option<StaleAnswer> {
-        let answer_from = |state: &Arc<Region>| self.preview.answer(state, &self.newest);
-        let state = write.view(&self.newest, Moment::Before);
+    /// The answer while a write is not visible, if the write changes it and the caller wants it.
+    pub fn without(
+        &self,
+        write: &Write,
+        is_wanted: impl Fn(&StaleAnswer) -> bool,
+    ) -> Option<StaleAnswer> {
+        let stale = self
+            .other_answer(write.view(&self.newest, Moment::Before))
+            .filter(is_wanted)?;
+        // The view also lacks later writes to the same parts. If their absence alone gives this answer,
+        // the race is theirs.
+        let after = self.other_answer(write.view(&self.newest, Moment::After));
+        after
+            .is_none_or(|it| it.answer != stale.answer)
+            .then_some(stale)
+    }
+
+    /// Whether the answer would differ if a write were still in progress.
+    pub(super) fn needs_end_of(&self, write: &Write) -> bool {
+        write
+            .view_in_progress(&self.newest)
+            .is_some_and(|it| self.other_answer(Arc::new(it)).is_some())
+    }
+
+    fn other_answer(&self, state: Arc<Region>) -> Option<StaleAnswer> {
         if state.shares_all_data_with(&self.newest) {
             return None;
         }
-        let answer = answer_from(&state);
-        let fresh = self.fresh.get_or_init(|| answer_from(&self.newest));
-        if !answer.is_noticed(fresh, self.preview.is_write()) {
-            return None;
-        }
-        // The view also lacks later writes to the same parts. If their absence alone gives this answer,
-        // the race is theirs.
-        let after = write.view(&self.newest, Moment::After);
-        if !after.shares_all_data_with(&self.newest) && answer_from(&after) == answer {
-            return None;
-        }
-        Some(StaleAnswer {
-            state,
-            answer,
-            fresh: fresh.clone(),
-        })
+        let answer = self.preview.answer(&state, &self.newest);
+        let fresh = self
+            .fresh
+            .get_or_init(|| self.preview.answer(&self.newest, &self.newest));
+        answer
+            .is_noticed(fresh, self.preview.is_write())
+            .then(|| StaleAnswer {
+                state,
+                answer,
+                fresh: fresh.clone(),
+            })
     }
 }

@@ -31,7 +31,7 @@ impl ActiveFault {
         let stale = self
             .hidden_writes
             .iter()
-            .find_map(|it| comparison.without(it))?;
+            .find_map(|it| comparison.without(it, |_| true))?;
         // Call paths are counted instead of requests, because a loop polls more or less often.
         let is_new = self.racing_places.insert(stale.place(request));
         if self.racing_places.len() <= self.planned.skip || (hide.again && is_new) {

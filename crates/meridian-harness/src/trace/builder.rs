@@ -233,6 +233,7 @@ impl TraceBuilder {
             faults: Vec::new(),
             call_path: call_path.finish(),
             races: Vec::new(),
+            awaited_in: Vec::new(),
             missed: None,
         });
         index

@@ -54,7 +54,7 @@ impl Report {
         }
         for site in &self.plan.untried_waiters {
             gaps.add(
-                format!("the wait after {site} was not tried against AWS's longest delay, which could not be skipped"),
+                format!("whether the wait after {site} outlasts AWS's longest delay, because that time could not be skipped"),
                 "run `meridian test --profile aws-worst`",
             );
         }

@@ -7,6 +7,7 @@ use meridian_proto::v1::stretch::Phase;
 use meridian_proto::v1::{Delay, Link, Stretch};
 use meridian_scenario::{Span, TestEffect, TestFault};
 
+use super::longest_delay::reported_delay;
 use super::{Variant, cluster_fault, keys};
 use crate::race::KnownRace;
 use crate::suite::{Call, Suite};
@@ -67,18 +68,19 @@ fn poll_interval_ms(call: &Call<'_>) -> i64 {
 
 pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     let write = call.request;
-    // A test that checks the result itself expects it to be complete.
     let later = || {
         call.later_with_checks()
             .filter(|it| it.may_share_key_with(write))
     };
-    let (Some(facts), Some(operation), true) = (
-        &write.key_facts,
-        write.kms_operation(),
-        call.succeeded() && (later().next().is_some() || !write.races.is_empty()),
-    ) else {
+    let (Some(facts), Some(operation), true) =
+        (&write.key_facts, write.kms_operation(), call.succeeded())
+    else {
         return Vec::new();
     };
+    // No trace has the messages of a stream. And a second such operation can succeed, but do
+    // something else while the first is in progress.
+    let is_awaited = !write.awaited_in.is_empty()
+        || later().any(|it| suite.watches_keys || reported_delay(&it.operation).is_some());
     let mut races_elsewhere = call
         .first_race_of_each_region(suite)
         .filter(|it| it.request.region != write.region.as_str());
@@ -104,9 +106,14 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
             );
             let absent = slow("absent", LAG_MS, keys(to), stretch(Phase::Creating));
             let race = races_elsewhere.find(|it| it.request.region == to.as_str());
-            std::iter::once(creating)
+            is_awaited
+                .then_some(creating)
+                .into_iter()
                 .chain(race.map(|it| absent.for_race(it)))
                 .collect()
+        }
+        (Operation::UpdatePrimaryRegion | Operation::RotateKeyOnDemand, _) if !is_awaited => {
+            Vec::new()
         }
         (Operation::UpdatePrimaryRegion, Some(to)) => {
             vec![slow("", LAG_MS, keys(to), stretch(Phase::Updating))]
@@ -119,10 +126,10 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
                 keys(&facts.primary),
                 stretch(Phase::Prepare),
             );
-            let replica = facts
-                .others
-                .iter()
-                .find(|region| later().any(|it| it.region == **region));
+            let replica = facts.others.iter().find(|region| {
+                write.awaited_in.contains(region)
+                    || suite.watches_keys && later().any(|it| it.region == **region)
+            });
             let late_replica = replica.map(|to| {
                 let link = Link {
                     from: facts.primary.to_string(),

@@ -7,7 +7,7 @@ use meridian_proto::v1::stretch::Phase;
 use meridian_scenario::{Span, TestEffect, TestFault};
 
 /// Polls take real time, even if the pauses between them are skipped.
-const POLLS_MAX: i64 = 3_000;
+const POLLS_MAX: i64 = 6_000;
 
 /// The longest time that an operation is reported to go on after its response. The sources are in
 /// docs/concepts/staleness.md.

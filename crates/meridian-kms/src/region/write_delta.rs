@@ -9,10 +9,12 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
-use crate::arn::{AliasRef, KeyRef};
+use crate::arn::{AliasRef, KeyRef, RegionName};
 use crate::key::{Alias, Key};
+use crate::key_set::HandOver;
 use crate::key_store::{CustomKeyStore, StoreRef};
 use crate::region::Region;
+use crate::time::Timestamp;
 
 /// Just before a write, or just after it.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -83,6 +85,11 @@ impl WriteDelta {
         self.keys.iter().map(|(id, _)| *id)
     }
 
+    /// A key as the write has left it.
+    pub fn key_after(&self, id: &KeyRef) -> Option<&Key> {
+        self.keys.iter().find(|it| it.0 == *id)?.1.after.as_deref()
+    }
+
     pub fn aliases(&self) -> impl Iterator<Item = &AliasRef> {
         self.changed_aliases.iter()
     }
@@ -136,6 +143,21 @@ impl Region {
             key.shared = earlier.shared.clone();
             key.role = earlier.role.clone();
         });
+    }
+
+    /// Shows a replica in the state Creating.
+    pub fn show_creating(&mut self, id: &KeyRef) {
+        self.edit_key(id, |key| key.creating_until = Some(Timestamp(i64::MAX)));
+    }
+
+    /// Shows a primary key in the state Updating.
+    pub fn show_updating(&mut self, id: &KeyRef, to: &RegionName) {
+        let hand_over = HandOver {
+            to: to.clone(),
+            reports: Default::default(),
+            joining: Default::default(),
+        };
+        self.edit_key(id, |key| key.shared.hand_over = Some(Box::new(hand_over)));
     }
 
     /// Removes a key and its aliases from this view.

@@ -88,8 +88,6 @@ def states_of_other_key_types():
 ABSENT = "NotFoundException"
 ENABLED = ("Enabled", "Enabled")
 CONNECT_STORE = in_us("CreateCustomKeyStore", "ConnectCustomKeyStore")
-# See test_decrypt_with_a_key_in_a_store_violates_no_guarantee.
-WITHOUT_DECRYPT = tuple(it for it in READS + WRITES if it != "Decrypt")
 STATES = {
     "absent": State((ABSENT, ABSENT), key_regions=()),
     "Enabled": State(ENABLED),
@@ -122,14 +120,8 @@ STATES = {
     "new-material-in-primary": State(ENABLED, in_us(NEW_MATERIAL), key_parameters=IMPORTED),
     "new-material-everywhere": State(ENABLED, in_both(NEW_MATERIAL), key_parameters=IMPORTED),
     "empty-store": State((ABSENT,), in_us("CreateCustomKeyStore"), (), IN_STORE),
-    "Enabled-in-store": State(("Enabled",), (), (US,), IN_STORE, operations=WITHOUT_DECRYPT),
-    "Unavailable": State(
-        ("Unavailable",),
-        in_us("DisconnectCustomKeyStore"),
-        (US,),
-        IN_STORE,
-        operations=WITHOUT_DECRYPT,
-    ),
+    "Enabled-in-store": State(("Enabled",), (), (US,), IN_STORE),
+    "Unavailable": State(("Unavailable",), in_us("DisconnectCustomKeyStore"), (US,), IN_STORE),
     **states_of_other_key_types(),
 }
 

@@ -149,6 +149,62 @@ def test_a_retried_use_of_a_new_principal_is_no_finding(tmp_path, source, race):
     assert [(outline(it), it["tested"]) for it in result["races"]] == [(race, True)]
 
 
+def test_a_new_access_key_races_with_get_caller_identity(tmp_path):
+    source = NEW_ACCESS_KEY.replace('"kms"', '"sts"').replace("list_keys", "get_caller_identity")
+    project = application(tmp_path, source.replace("attempt", "once") + "    kms.list_keys()")
+    [finding] = hunt(project, code=1)["findings"]
+    expected = ("CreateAccessKey", "GetCallerIdentity", "InvalidClientTokenId")
+    assert outline(finding["race"]) == expected
+
+
+def test_the_released_stale_fault_accepts_a_newer_access_key(tmp_path):
+    source = "    kms.create_key()" + NEW_ACCESS_KEY.replace("attempt", "once")
+    project = application(tmp_path, source)
+    fault = {"region": US, "operation": "CreateKey", "effect": {"stale": "WHOLE"}}
+    scenario = {"version": 4, "name": "stale", "test_faults": [fault]}
+    (tmp_path / "stale.json").write_text(json.dumps(scenario))
+    options = ("--seed-file", "seed.json", "--scenario", "stale.json")
+    project.run([binary(), "test", *options, "--", sys.executable, "app.py"], code=0)
+
+
+def test_a_list_misses_its_writes_in_their_order(tmp_path):
+    source = """
+        kms.tag_resource(KeyId=KEY, Tags=[{"TagKey": "a", "TagValue": "1"}])
+        kms.tag_resource(KeyId=KEY, Tags=[{"TagKey": "b", "TagValue": "2"}])
+        assert kms.list_resource_tags(KeyId=KEY)["Tags"][0]["TagKey"] == "a"
+    """
+    result = hunt(application(tmp_path, source), code=1)
+    answers = [(it["stale_answer"], it["tested"]) for it in result["races"]]
+    assert answers == [("0 Tags", True), ("1 Tags", True)]
+    [finding] = result["findings"]
+    assert "IndexError" in finding["failure"]
+
+
+def test_a_loop_can_miss_what_it_has_seen(tmp_path):
+    source = """
+        kms.enable_key(KeyId=OTHER_KEY)
+        successes = 0
+        while successes < 2:
+            try:
+                kms.encrypt(KeyId=OTHER_KEY, Plaintext=b"x")
+                successes += 1
+            except ClientError:
+                if successes:
+                    raise
+    """
+    [warning] = hunt(application(tmp_path, source), code=0)["warnings"]
+    assert "after another request has seen it" in warning["name"]
+
+
+def test_an_operation_is_not_prolonged_if_no_answer_depends_on_its_end(tmp_path):
+    source = """
+        kms.rotate_key_on_demand(KeyId=KEY)
+        kms.list_resource_tags(KeyId=KEY)
+    """
+    result = hunt(application(tmp_path, source), only="replication-lag", code=0)
+    assert result["status"] == "nothing_to_try"
+
+
 def test_the_destination_of_re_encrypt_can_be_stale(tmp_path):
     source = """
         ciphertext = kms.encrypt(KeyId=KEY, Plaintext=b"x")["CiphertextBlob"]
@@ -243,6 +299,7 @@ def test_a_waiter_that_gives_up_before_the_longest_delay_is_a_warning(tmp_path):
     [warning] = result["warnings"]
     # 23 pauses, and the real time of the requests.
     assert re.fullmatch(r"1m 5[5-9]s|2m( \d+s)?", warning["waited"])
+    assert "KeyState=Creating" in warning["race"]["stale_answer"]
     assert warning["waited"] in result["printed"]
 
 

@@ -35,22 +35,6 @@ EXCEPTIONS = {
     ),
 }
 
-# A limit of Meridian, for which AWS gives no evidence: a race does not include the check that
-# UpdatePrimaryRegion makes in the other region. These pairs must disagree with the oracle, so that
-# the list shrinks with the limit.
-KNOWN_MISMATCHES = {
-    f"{state}: {write} in {region}, then UpdatePrimaryRegion in {US}"
-    for state, write, region in [
-        ("Creating", "DisableKey", US),
-        ("Disabled", "EnableKey", US),
-        ("Disabled-replica", "EnableKey", EU),
-        ("Disabled-replica", "ScheduleKeyDeletion", EU),
-        ("Disabled-replica", "ScheduleKeyDeletion", US),
-        ("PendingImport", "ImportKeyMaterial", US),
-        ("imported-no-replica", "ReplicateKey", US),
-    ]
-}
-
 QUICK = {
     "absent": ("CreateKey",),
     "Enabled": ("CreateAlias", "CreateGrant", "PutKeyPolicy", "RotateKeyOnDemand"),
@@ -188,9 +172,7 @@ def test_a_pair_races_exactly_if_the_write_changes_the_answer(tmp_path, oracle, 
     writes, pairs = oracle(state, write_names)
     assert racing(pairs)
     found = dict(mismatches(tmp_path, state, writes, racing(pairs)))
-    prefixes = tuple(f"{state}: {write}," for write in writes)
-    known = {it for it in KNOWN_MISMATCHES if it.startswith(prefixes)}
-    assert set(found) == known, "\n".join(f"{pair}: {why}" for pair, why in found.items())
+    assert not found, "\n".join(f"{pair}: {why}" for pair, why in found.items())
 
 
 @pytest.mark.slow
@@ -210,7 +192,6 @@ def test_every_operation_takes_part_in_a_race(all_pairs):
     assert set(model()["operations"]) - second == {"GenerateRandom"}
 
 
-@pytest.mark.xfail(strict=True, reason="the judge expects a KeyMaterialId, which such a key lacks")
 def test_decrypt_with_a_key_in_a_store_violates_no_guarantee(tmp_path):
     source = f"from pair_states import *; Key('Enabled-in-store').write({Request('Decrypt', US)!r})"
     project = Project(tmp_path, {"PYTHONPATH": PYTHONPATH})
@@ -249,7 +230,7 @@ from pair_states import Key, control
 @pytest.fixture
 def key(request):
     yield Key(request.param)
-    # The checks at the end of a run would decrypt with the last key. See WITHOUT_DECRYPT.
+    # The last key may lack material in one region, which the end of a run would report.
     control("POST", "/reset")
 """
 TEST = """
@@ -263,7 +244,6 @@ def test_{name}(key):
 def sample(all_pairs):
     """Pairs by the name of their function. A real program holds no key in a state by a fault."""
     pairs = [it for it in racing(all_pairs) if not STATES[it.state].hold]
-    pairs = [it for it in pairs if str(it) not in KNOWN_MISMATCHES]
     chosen = random.Random(SAMPLE_SEED).sample(pairs, SAMPLE_SIZE)
     return {f"pair_{number}": pair for number, pair in enumerate(chosen)}
 

@@ -65,8 +65,11 @@ impl RaceFinder {
         for write in found.writes {
             let writer = &mut earlier[write.request];
             // A test that checks the result itself also expects the operation to be complete.
-            if !writer.awaited_in.contains(&request.region) && comparison.needs_end_of(write) {
-                writer.awaited_in.push(request.region.clone());
+            if !writer.awaited_by.contains_key(&request.region)
+                && let Some(stale) = comparison.during(write)
+            {
+                let race = stale.race(writer, request);
+                writer.awaited_by.insert(request.region.clone(), race);
             }
             if !request.shares_faults_with(writer) {
                 continue;

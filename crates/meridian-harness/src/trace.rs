@@ -147,9 +147,10 @@ pub struct TracedRequest {
     /// For a write: the later requests whose answers depend on it, in their order.
     #[serde(skip)]
     pub races: Vec<Race>,
-    /// For a write that goes on after its response: the regions in which an answer depends on its end.
+    /// For a write that goes on after its response: in each region, the first request whose answer
+    /// depends on its end, with the answer while it is in progress.
     #[serde(skip)]
-    pub awaited_in: Vec<RegionName>,
+    pub awaited_by: BTreeMap<RegionName, Race>,
     /// Set if the test fault `hide` has changed its answer.
     #[serde(skip)]
     pub missed: Option<Race>,

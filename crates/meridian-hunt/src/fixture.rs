@@ -57,7 +57,7 @@ pub fn trace(text: &str) -> Trace {
             },
             call_path: hash((stack, operation, place)),
             races: Vec::new(),
-            awaited_in: Vec::new(),
+            awaited_by: Default::default(),
             missed: None,
             is_grpc: false,
             stack: stack.split('<').map(frame).collect(),
@@ -117,7 +117,6 @@ fn add_races(requests: &mut [TracedRequest]) {
             && request.may_share_key_with(write)
             && request.operation != write.operation
         {
-            write.awaited_in.push(request.region.clone());
             write.races.push(Race {
                 id: request.call_path,
                 request: request.index,

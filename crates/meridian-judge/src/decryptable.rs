@@ -57,7 +57,9 @@ impl Promise for Decryptable {
                 if prepared == Some(material) {
                     context.checked("R2, before this region has switched");
                 }
-                if returned.text.as_ref() != Some(text) || returned.material != Some(*material) {
+                // The response for a key in a custom key store names no material.
+                let is_other_material = returned.material.is_some_and(|it| it != *material);
+                if returned.text.as_ref() != Some(text) || is_other_material {
                     return Err(format!(
                         "{} decrypted the ciphertext of {text:?} to {:?}, or reported the wrong \
                          key material",

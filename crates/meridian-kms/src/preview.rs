@@ -9,7 +9,9 @@ use crate::error::KmsError;
 use crate::ops::{self, get_parameters_for_import::lacks_wrapping_key};
 use crate::plan::Plan;
 use crate::region::Region;
-use crate::request::{Caller, Context, Operation, Permission, Request, Response};
+use crate::request::{
+    Caller, Context, Inquiry, Operation, Permission, PlanAnswers, Request, Response,
+};
 
 /// The result of a request, without its random and secret members.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,12 +61,12 @@ impl Answer {
 }
 
 impl Region {
-    /// What the request would get from this state. It asks no other region or proxy, and generates
-    /// no RSA key.
+    /// What the request would get from this state. It sends nothing to another region or a proxy, and
+    /// generates no RSA key. `peer` is the state of the region that the request checks too, if it is known.
     ///
     /// # Errors
     /// The error that the client would get.
-    pub fn preview(&self, cx: &mut Context<'_>) -> Result<Answer, KmsError> {
+    pub fn preview(&self, cx: &mut Context<'_>, peer: Option<&Region>) -> Result<Answer, KmsError> {
         cx.effects.is_preview = true;
         cx.wrapping.key = None;
         let operation = cx.request.operation();
@@ -79,6 +81,22 @@ impl Region {
                 let mut copy = self.clone();
                 copy.advance_to(cx.now);
                 ops::apply(&mut copy, &change).map(|_| Answer::Accepted)
+            }
+            Plan::Ask(Inquiry::Region(question)) => {
+                let Some(peer) = peer else {
+                    return Ok(Answer::Accepted);
+                };
+                let answers = PlanAnswers {
+                    region: Some(peer.answer_to(cx, &question)),
+                    proxies: Vec::new(),
+                };
+                let mut answered = Context {
+                    answers: &answers,
+                    chosen: None,
+                    entropy: &mut *cx.entropy,
+                    ..*cx
+                };
+                self.preview(&mut answered, None)
             }
             Plan::Reply(_) | Plan::Commit(_) | Plan::Ask(_) => Ok(Answer::Accepted),
         }

@@ -122,24 +122,27 @@ impl World {
             only: only_key(group.view(call.node), caller.account, &call.request),
         };
         let preview = |view: &RequestView| {
-            view.state.preview(&mut Context {
-                caller: &caller,
-                authority: Authority::Open,
-                principals: None,
-                request: &call.request,
-                chosen: None,
-                vault: &group.vault,
-                entropy: &mut SeededEntropy::new(0),
-                now: group.clock(call.node, self.now_ms),
-                regions: &self.names,
-                wrapping: Wrapping {
-                    key: None,
-                    unwrap: &wrapping::unwrap,
+            view.state.preview(
+                &mut Context {
+                    caller: &caller,
+                    authority: Authority::Open,
+                    principals: None,
+                    request: &call.request,
+                    chosen: None,
+                    vault: &group.vault,
+                    entropy: &mut SeededEntropy::new(0),
+                    now: group.clock(call.node, self.now_ms),
+                    regions: &self.names,
+                    wrapping: Wrapping {
+                        key: None,
+                        unwrap: &wrapping::unwrap,
+                    },
+                    attestation_root: None,
+                    answers: &PlanAnswers::default(),
+                    effects: view.effects(),
                 },
-                attestation_root: None,
-                answers: &PlanAnswers::default(),
-                effects: view.effects(),
-            })
+                None,
+            )
         };
         stale_answer(&views, &call.staleness, (&caller, &call.request), &preview)
     }

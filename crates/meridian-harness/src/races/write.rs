@@ -176,6 +176,7 @@ impl StaleAnswer {
 pub(crate) struct Comparison<'a> {
     preview: &'a RequestPreview,
     pub(super) newest: Arc<Region>,
+    peer: Option<Arc<Region>>,
     fresh: OnceCell<Answer>,
 }
 
@@ -184,6 +185,7 @@ impl<'a> Comparison<'a> {
         Comparison {
             preview,
             newest: preview.newest(),
+            peer: preview.peer_state(),
             fresh: OnceCell::new(),
         }
     }
@@ -194,22 +196,23 @@ impl<'a> Comparison<'a> {
         write: &Write,
         is_wanted: impl Fn(&StaleAnswer) -> bool,
     ) -> Option<StaleAnswer> {
-        let stale = self
-            .other_answer(write.view(&self.newest, Moment::Before))
-            .filter(is_wanted)?;
-        // The view also lacks later writes to the same parts. If their absence alone gives this answer,
-        // the race is theirs.
-        let after = self.other_answer(write.view(&self.newest, Moment::After));
-        after
-            .is_none_or(|it| it.answer != stale.answer)
-            .then_some(stale)
+        let mut regions = std::iter::once(&self.newest).chain(&self.peer);
+        regions.find_map(|newest| {
+            let stale = self
+                .other_answer(write.view(newest, Moment::Before))
+                .filter(&is_wanted)?;
+            // The view also lacks later writes to the same parts. If their absence alone gives this answer,
+            // the race is theirs.
+            let after = self.other_answer(write.view(newest, Moment::After));
+            after
+                .is_none_or(|it| it.answer != stale.answer)
+                .then_some(stale)
+        })
     }
 
-    /// Whether the answer would differ if a write were still in progress.
-    pub(super) fn needs_end_of(&self, write: &Write) -> bool {
-        write
-            .view_in_progress(&self.newest)
-            .is_some_and(|it| self.other_answer(Arc::new(it)).is_some())
+    /// The answer while a write is still in progress, if that is another one.
+    pub(super) fn during(&self, write: &Write) -> Option<StaleAnswer> {
+        self.other_answer(Arc::new(write.view_in_progress(&self.newest)?))
     }
 
     fn other_answer(&self, state: Arc<Region>) -> Option<StaleAnswer> {

@@ -233,7 +233,7 @@ impl TraceBuilder {
             faults: Vec::new(),
             call_path: call_path.finish(),
             races: Vec::new(),
-            awaited_in: Vec::new(),
+            awaited_by: Default::default(),
             missed: None,
         });
         index

@@ -79,7 +79,7 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     };
     // No trace has the messages of a stream. And a second such operation can succeed, but do
     // something else while the first is in progress.
-    let is_awaited = !write.awaited_in.is_empty()
+    let is_awaited = !write.awaited_by.is_empty()
         || later().any(|it| suite.watches_keys || reported_delay(&it.operation).is_some());
     let mut races_elsewhere = call
         .first_race_of_each_region(suite)
@@ -127,7 +127,7 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
                 stretch(Phase::Prepare),
             );
             let replica = facts.others.iter().find(|region| {
-                write.awaited_in.contains(region)
+                write.awaited_by.contains_key(*region)
                     || suite.watches_keys && later().any(|it| it.region == **region)
             });
             let late_replica = replica.map(|to| {

@@ -49,7 +49,7 @@ pub fn can_be_skipped(long: &TestFault, requests: &[&TracedRequest]) -> bool {
     let shortest_pause_ms = long.lasting.unwrap_or_default().ms() / POLLS_MAX;
     requests.windows(2).any(|pair| {
         let (before, after) = (&pair[0].attempts[0], &pair[1].attempts[0]);
-        pair[0].client.has_clock
+        pair[0].client.has_plugin
             && !pair[0].faults.is_empty()
             && after.skipped_ms > before.skipped_ms
             && after.at_ms - before.at_ms >= shortest_pause_ms

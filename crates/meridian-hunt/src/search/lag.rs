@@ -78,7 +78,7 @@ impl Search<'_> {
         if !plan.waiters.insert(plan.candidates[index].path) {
             return;
         }
-        if can_be_skipped(&long, &evidence.requests()) {
+        if evidence.run.time.has_plugin && can_be_skipped(&long, &evidence.requests()) {
             let added = plan.add_rare_follow_up(index, Kind::ReplicationLag, long);
             // The time passes for all tests of the run.
             added.placements[0].is_exclusive = true;

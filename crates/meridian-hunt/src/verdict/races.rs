@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use meridian_harness::trace::TracedRequest;
+use meridian_harness::trace::{Race, TracedRequest};
 use meridian_scenario::{Span, TestEffect};
 
 use super::Evidence;
@@ -67,17 +67,38 @@ impl<'a> Evidence<'a> {
             return Some(KnownRace::new(write, missed, self.suite));
         }
         // Under lag between regions, the true answer is that of the fault-free run.
-        let stale_answer = fatal.end().code().filter(|_| fatal.index != write.index)?;
-        let mut fault_free = self.fault_free.trace.requests.iter();
-        let same_call = fault_free.rfind(|it| it.call_path == fatal.call_path)?;
+        let request = match fatal.index == write.index {
+            true => self.reached(fault).last()?,
+            false => fatal,
+        };
+        let fault_free = &self.fault_free.trace.requests;
+        let same_call = fault_free
+            .iter()
+            .rfind(|it| it.call_path == request.call_path)?;
+        let mut same_writes = fault_free
+            .iter()
+            .filter(|it| it.call_path == write.call_path);
+        let (answer, stale_answer) = match (same_call.end().code(), request.end().code()) {
+            (None, None) => {
+                let is_same_call =
+                    |it: &&Race| fault_free[it.request].call_path == request.call_path;
+                let race = same_writes.find_map(|it| it.awaited_by.values().find(is_same_call))?;
+                (race.answer.as_str(), race.stale_answer.as_str())
+            }
+            (answer, stale_answer) if answer == stale_answer => return None,
+            (answer, stale_answer) => (
+                answer.unwrap_or("success"),
+                stale_answer.unwrap_or("success"),
+            ),
+        };
         Some(KnownRace {
             id: 0,
             test: write.scope.test.clone(),
             write: RacingRequest::new(write, self.suite),
-            request: RacingRequest::new(fatal, self.suite),
-            answer: same_call.end().code().unwrap_or("success").to_owned(),
+            request: RacingRequest::new(request, self.suite),
+            answer: answer.to_owned(),
             stale_answer: stale_answer.to_owned(),
-            is_error: true,
+            is_error: request.end().code().is_some(),
         })
     }
 

@@ -185,27 +185,44 @@ impl<'a> ClientCall<'a> {
         Ok((plan, cx.now))
     }
 
-    /// What the request would get from a view. This has no side effects.
+    /// What the request would get from a view of its own region, or of [`ClientCall::peer_state`].
+    /// This has no side effects.
     pub fn preview(
         &self,
         view: &RequestView,
         unwrapped: &UnwrappedMaterial,
     ) -> Result<Answer, KmsError> {
         let (services, answers, mut entropy) = (self.services, PlanAnswers::default(), OsEntropy);
-        let heard = services.node.heard(&view.state);
+        let (state, peer) = match *view.state.name() == services.node.region {
+            true => (view.state.clone(), self.peer_state()),
+            false => (services.node.view.newest(), Some(view.state.clone())),
+        };
+        let heard = services.node.heard(&state);
         let identity = services.authorization.identity(&heard, self.caller);
         let known = (services.authorization.known(&heard), identity.as_ref());
         let without_material = custom_key::without_material(self.request);
         let unwrap = |token: &ImportToken, wrapped: &[u8]| {
             unwrapped.get_or_init(|| token.unwrap(wrapped)).clone()
         };
-        let mut cx = self.context(&view.state, known, &answers, &mut entropy);
+        let mut cx = self.context(&state, known, &answers, &mut entropy);
         cx.request = without_material.as_ref().unwrap_or(self.request);
         cx.effects = view.effects();
         cx.wrapping.unwrap = &unwrap;
         // An older state may be from before the clock was advanced.
-        cx.now = services.node.now(cx.effects.newest.unwrap_or(&view.state));
-        view.state.preview(&mut cx)
+        cx.now = services.node.now(cx.effects.newest.unwrap_or(&state));
+        state.preview(&mut cx, peer.as_deref())
+    }
+
+    /// The state of the future primary region, if the request names one and this process has it.
+    pub fn peer_state(&self) -> Option<Arc<Region>> {
+        let name = self.request.text_member("PrimaryRegion")?;
+        let mut found = None;
+        self.services.node.states.for_each_last_known(|state| {
+            if state.name().as_str() == name {
+                found = Some(state.clone());
+            }
+        });
+        found
     }
 
     fn pinned_views(&self) -> PinnedViews<'_> {

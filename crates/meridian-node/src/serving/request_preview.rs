@@ -33,6 +33,20 @@ impl RequestPreview {
         self.kms.node().view.newest()
     }
 
+    /// The true state of another region that the request checks too.
+    pub fn peer_state(&self) -> Option<Arc<Region>> {
+        let AnyRequest::Kms(request) = &self.request else {
+            return None;
+        };
+        ClientCall::new(
+            &self.kms.services,
+            &self.caller,
+            request,
+            Staleness::default(),
+        )
+        .peer_state()
+    }
+
     /// Whether the true state decides the request once an older one has accepted it.
     pub fn is_write(&self) -> bool {
         match &self.request {
@@ -70,7 +84,7 @@ impl RequestPreview {
         }
     }
 
-    /// The answer from `state`, while `newest` is the true state.
+    /// The answer from `state`, which may be the peer's. `newest` is the called region's true state.
     pub fn answer(&self, state: &Arc<Region>, newest: &Arc<Region>) -> Answer {
         let (services, caller) = (&self.kms.services, &self.caller);
         match &self.request {

@@ -91,6 +91,4 @@ def hide(state, requests_by_write):
 if __name__ == "__main__":
     mode = {"oracle": oracle, "races": races, "hide": hide}[sys.argv[1]]
     output = mode(sys.argv[2], json.loads(Path("input.json").read_text()))
-    # The last key may lack material in one region, which the end of a run would report.
-    control("POST", "/reset")
     Path("output.json").write_text(json.dumps(output))

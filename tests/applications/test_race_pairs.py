@@ -104,10 +104,12 @@ def is_in_fixture(call_or_finding):
 def reported_races(directory, state, writes):
     project, arguments = prepare(directory, "races", state, writes)
     options = ("--budget", "1ms", "--only", "stale-read", "--no-skip-waits")
-    races = project.hunt(*options, *arguments, code=0)["races"]
+    result = project.hunt(*options, *arguments, code=None)
+    # The program throttles its own imports, so a replica can be left without key material.
+    assert all(it["id"].startswith("missing-material") for it in result["findings"])
     return {
         (it["write"]["location"]["function"], it["request"]["location"]["function"]): it
-        for it in races
+        for it in result["races"]
         if not is_in_fixture(it["request"])
     }
 

@@ -232,7 +232,7 @@ from pair_states import Key, control
 @pytest.fixture
 def key(request):
     yield Key(request.param)
-    # The last key may lack material in one region, which the end of a run would report.
+    # Only the races are under test, not the state in which a pair leaves its key.
     control("POST", "/reset")
 """
 TEST = """

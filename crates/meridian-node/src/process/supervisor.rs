@@ -18,7 +18,7 @@ use crate::disk::applied_file;
 use crate::disk::lock::DataLock;
 use crate::http::console::WebConsole;
 use crate::monitoring::event_observer::{EventObserver, observe};
-use crate::peers::listener::{bind, serve};
+use crate::peers::listener::{bind, reserve_port, serve};
 use crate::peers::network::Network;
 use crate::peers::secret_check::SecretCheck;
 use crate::process::client_ports::{ClientPorts, Clients};
@@ -370,10 +370,13 @@ impl Supervisor {
             }
             let stopping = self.process.faults.clock.work().begin();
             let mut ports = node.stop().await;
-            match self.process.directory.is_in_process() {
-                true => ports.close().await,
-                false => self.open_ports = Some(ports),
-            }
+            let _reserved_port = if self.process.directory.is_in_process() {
+                ports.close().await;
+                reserve_port(&self.config.listen)
+            } else {
+                self.open_ports = Some(ports);
+                None
+            };
             drop(stopping);
             let down = async {
                 if let Ended::Failed(why) = ended {

@@ -29,6 +29,14 @@ pub struct Condition {
     pub clock_skew_ms: i64,
 }
 
+impl Condition {
+    /// Whether no fault prevents or delays the start of the node.
+    pub fn can_start(self) -> bool {
+        let is_blocked = self.down || self.paused || self.disk_full || self.flush_fails;
+        !is_blocked && self.start_delay_ms == 0 && self.disk_delay_ms == 0
+    }
+}
+
 /// What becomes of one proposal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProposalFate {

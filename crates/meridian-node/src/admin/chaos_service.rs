@@ -29,7 +29,7 @@ use crate::routing::new_region::NewRegion;
 use crate::serving::reset::INTERRUPTED;
 use crate::topology::addresses::RegionAddresses;
 
-/// How long to wait until a crashed node has stopped.
+/// How long to wait until a crashed node has stopped, or has restarted.
 const CRASH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long to wait until the regions agree, by default.
@@ -60,6 +60,19 @@ pub struct ChaosService {
 /// For a message that quotes the request.
 fn invalid_argument(why: String) -> Status {
     Status::invalid_argument(shortened(why, MESSAGE_BYTES_MAX))
+}
+
+async fn poll_while(is_pending: impl Fn() -> bool, verb: &str) {
+    let done = async {
+        while is_pending() {
+            // real time: polls for a node that is stopping or starting.
+            tokio::time::sleep(Duration::from_millis(2)).await;
+        }
+    };
+    // real time: a node may fail to stop or to start.
+    if tokio::time::timeout(CRASH_TIMEOUT, done).await.is_err() {
+        tracing::warn!("timed out waiting for a crashed node to {verb}");
+    }
 }
 
 impl ChaosService {
@@ -209,16 +222,33 @@ impl ChaosService {
                 region.running().any(is_down)
             })
         };
-        let all_down = async {
-            while runs_a_crashed_node() {
-                // real time: polls for a node that is stopping.
-                tokio::time::sleep(Duration::from_millis(2)).await;
+        poll_while(runs_a_crashed_node, "stop").await;
+    }
+
+    /// Ends faults, and waits until the nodes of this process that they had crashed take requests.
+    async fn heal<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> Result<T, Status> {
+        let mut crashed = Vec::new();
+        for (name, region) in self.regions.here() {
+            let ids = self
+                .directory
+                .nodes(&name)
+                .iter()
+                .map(|it| it.id)
+                .collect::<Vec<_>>();
+            for id in ids {
+                if region.has(id) && self.faults.condition(name.as_str(), id).down {
+                    crashed.push((name.clone(), region.clone(), id));
+                }
             }
-        };
-        // real time: a node may fail to stop.
-        if tokio::time::timeout(CRASH_TIMEOUT, all_down).await.is_err() {
-            tracing::warn!("timed out waiting for a crashed node to stop");
         }
+        let changed = self.change(change).await?;
+        let is_restarting = || {
+            crashed.iter().any(|(name, region, id)| {
+                region.node(*id).is_none() && self.faults.condition(name.as_str(), *id).can_start()
+            })
+        };
+        poll_while(is_restarting, "restart").await;
+        Ok(changed)
     }
 
     /// The regions that a fault names and that would start on first use.
@@ -236,7 +266,7 @@ impl ChaosService {
     /// # Errors
     /// Chaos is not allowed.
     pub async fn remove(&self, id: &str) -> Result<Option<v1::Fault>, Status> {
-        self.change(|faults| {
+        self.heal(|faults| {
             let now = self.faults.clock.now_ms();
             let active = faults.get(id).filter(|it| !it.has_ended(now));
             let active = active.map(|it| it.to_proto(now));
@@ -251,7 +281,7 @@ impl ChaosService {
     /// # Errors
     /// Chaos is not allowed.
     pub async fn clear(&self) -> Result<Vec<v1::Fault>, Status> {
-        self.change(|faults| {
+        self.heal(|faults| {
             let active = faults.to_proto(self.faults.clock.now_ms());
             faults.clear();
             active

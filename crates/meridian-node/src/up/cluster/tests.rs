@@ -200,3 +200,24 @@ async fn kept_events_become_those_that_a_history_records() {
     }
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn the_end_of_a_crash_returns_when_the_nodes_run_again() {
+    let region: RegionName = "us-east-1".parse().unwrap();
+    let options = UpOptions::in_memory(vec![region.clone()]);
+    let cluster = RunningCluster::start(options).await.unwrap();
+    let chaos = cluster.chaos();
+    let running = || chaos.regions.local(&region).unwrap().running().count();
+    let crash = Fault::new("crash", At::Region(region.to_string()), Effect::Crash(()));
+    let all = running();
+    for clears_all in [false, true] {
+        chaos.add(crash.to_proto(0)).await.unwrap();
+        assert_eq!(running(), 0);
+        match clears_all {
+            true => drop(chaos.clear().await.unwrap()),
+            false => drop(chaos.remove("crash").await.unwrap()),
+        }
+        assert_eq!(running(), all);
+    }
+    cluster.stop().await;
+}

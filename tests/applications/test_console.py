@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from cluster import ACCOUNT, AP, EU, US, Cluster, binary, started
+from programs import node_modules
 from seed_files import allowing, write
 from console_browser import look, nodes
 
@@ -99,3 +100,14 @@ def test_a_report_starts_with_the_cause_and_the_error_of_the_application(tmp_pat
     finished = subprocess.run(command, env=no_retries, capture_output=True, text=True, timeout=60)
     assert finished.returncode == 1, finished.stderr
     look("failure_report", REPORT=str(tmp_path / "instant" / "report.html"))
+
+
+def test_a_report_ends_with_the_wait_of_its_application(tmp_path: Path):
+    client = Path(__file__).with_name("waits") / "rotate.cjs"
+    flags = ["--skip-waits", "--fault", f"cut {US} eu-west-1 at eu-west-1:ImportKeyMaterial#2"]
+    command = [binary(), "test", *flags, "--profile", "instant", "--report", tmp_path]
+    command += ["--", "node", client, client.parents[3] / "proto", "120"]
+    variables = os.environ | {"NODE_PATH": str(node_modules())}
+    finished = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=60)
+    assert finished.returncode == 1, finished.stderr
+    look("wait_report", REPORT=str(tmp_path / "instant" / "report.html"))

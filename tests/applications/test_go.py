@@ -1,12 +1,11 @@
 """clients/go, and the AWS SDK for Go and generated gRPC stubs in tests/go."""
 
-import shutil
 from pathlib import Path
 
 import pytest
 
 from programs import program
-from toolchains import ROOT, TIMEOUT_S, run, under_meridian_test
+from toolchains import ROOT, TIMEOUT_S, go_stories_with_stubs, run, under_meridian_test
 
 CLIENT = ROOT / "clients/go"
 STORIES = ROOT / "tests/go"
@@ -57,14 +56,7 @@ def test_the_sdk_for_go_finds_the_cluster_of_meridian_test(tmp_path):
 
 @pytest.fixture(scope="module")
 def with_stubs(tmp_path_factory) -> Path:
-    """A copy of tests/go with generated stubs."""
-    program("go")
-    root = tmp_path_factory.mktemp("go")
-    (root / "clients").symlink_to(ROOT / "clients")
-    shutil.copytree(ROOT / "proto", root / "proto")
-    stories = shutil.copytree(STORIES, root / "tests/go", ignore=shutil.ignore_patterns("gen"))
-    run(stories, program("buf"), "generate")
-    return stories
+    return go_stories_with_stubs(tmp_path_factory.mktemp("go"))
 
 
 @pytest.mark.slow

@@ -189,7 +189,7 @@ NOT_FOUND = [
         "the number was 2",
         CREATE,
     ),
-    # A hunt does not break streams.
+    # A hunt breaks open streams, but refuses none.
     Removal(
         "reopening of a stream",
         {

@@ -1,10 +1,12 @@
-"""Runs Go and Maven for test_go.py and test_java.py."""
+"""Builds and runs the clients in Go, Java and Rust."""
 
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
 from cluster import binary
+from programs import program
 
 ROOT = Path(__file__).resolve().parents[2]
 # The first run on a machine downloads and compiles the SDKs.
@@ -32,3 +34,20 @@ def under_meridian_test(folder: Path, *command: str | Path, **variables: str) ->
     printed = run(folder, binary(), "test", "--profile", "instant", "--", *command, **variables)
     assert "your application survives" in printed
     return printed
+
+
+def go_stories_with_stubs(root: Path) -> Path:
+    """A copy of tests/go with generated stubs."""
+    program("go")
+    (root / "clients").symlink_to(ROOT / "clients")
+    shutil.copytree(ROOT / "proto", root / "proto")
+    stories = root / "tests/go"
+    shutil.copytree(ROOT / "tests/go", stories, ignore=shutil.ignore_patterns("gen"))
+    run(stories, program("buf"), "generate")
+    return stories
+
+
+def rust_example(name: str) -> Path:
+    path = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "debug/examples" / name
+    assert path.exists(), f"run `cargo build --example {name}`"
+    return path

@@ -47,12 +47,7 @@ CONSTANTS = [
     ("connections", "node/src/process/resource_limits.rs", "CLIENTS_MAX"),
     ("error message over HTTP", "api/src/error/message_size.rs", "HTTP_MESSAGE_BYTES_MAX"),
     ("error message over HTTP", "kms/src/error.rs", "MESSAGE_BYTES_MAX"),
-    ("error message of KMS over gRPC", "api/src/error/message_size.rs", "GRPC_MESSAGE_BYTES_MAX"),
-    (
-        "error message of the `Chaos` service",
-        "node/src/admin/chaos_service.rs",
-        "MESSAGE_BYTES_MAX",
-    ),
+    ("error message over gRPC", "api/src/error/message_size.rs", "GRPC_MESSAGE_BYTES_MAX"),
     ("validation errors in one response", "proto/src/aws_json/check.rs", "VIOLATIONS_MAX"),
     ("output of one run of `hunt`", "hunt/src/runner.rs", "OUTPUT_BYTES_MAX"),
     ("output of one Go or Rust test", "harness/src/test_runner/tail.rs", "TEST_OUTPUT_BYTES"),

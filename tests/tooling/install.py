@@ -27,6 +27,7 @@ CONDA = {
     **{name: [f"{name}={version}"] for name, version in CARGO_TOOLS.items()},
     "gradle": ["gradle=9.3.1"],
     "grpcurl": ["grpcurl=1.9.3"],
+    "nginx": ["nginx=1.31.1"],
     "node": ["nodejs=24.16.0"],
     "shellcheck": ["shellcheck=0.11.0"],
     "sops": ["go-sops=3.13.1"],

@@ -16,7 +16,9 @@ mod other_requests;
 mod outages;
 mod requests;
 mod summary;
+mod waits;
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use meridian_chaos::explain::Explanation;
@@ -29,6 +31,7 @@ pub use calls::Calls;
 pub use habits::Habit;
 pub use impact::FaultImpact;
 pub use summary::{CauseSummary, RequestResult};
+pub use waits::{WaitSummary, total_wait_ms};
 
 /// The code in JSON of a request that got no response. Programs match on it.
 const NO_RESPONSE: &str = "no answer";
@@ -56,6 +59,10 @@ pub struct Application {
     pub habits: Vec<Habit>,
     /// Keys that are there at the end or at a reset, and do not wait for their deletion.
     pub keys_left: usize,
+    /// Its streams and polls, in the order in which they began.
+    pub waits: Vec<WaitSummary>,
+    /// When the run ended, if the history says so.
+    pub ended_ms: Option<i64>,
 }
 
 /// The requests for one operation in one region.
@@ -104,8 +111,53 @@ pub struct Refusal {
 }
 
 impl Application {
+    /// The waits that a failed run starts with: the last few, and those for a pending change first.
+    pub fn unresolved_waits(&self) -> Vec<&WaitSummary> {
+        const SHOWN_MAX: usize = 3;
+        let mut waits: Vec<_> = self.waits.iter().filter(|it| it.unresolved).collect();
+        waits.sort_by_key(|it| {
+            Reverse((
+                it.wait.cause.as_ref().map(|it| it.is_pending),
+                it.wait.ended_ms,
+            ))
+        });
+        waits.truncate(SHOWN_MAX);
+        waits
+    }
+
+    /// The same as indented text.
+    pub fn unresolved_wait_lines(&self) -> Vec<String> {
+        let lines = self
+            .unresolved_waits()
+            .into_iter()
+            .flat_map(|it| it.lines.iter().enumerate());
+        lines
+            .map(|(index, line)| format!("{}{line}", if index == 0 { "" } else { "  " }))
+            .collect()
+    }
+
+    /// How many WatchKeySet streams it has opened.
+    pub fn streams(&self) -> usize {
+        let streams = self.waits.iter().filter(|it| it.wait.is_stream());
+        streams.map(|it| it.wait.requests as usize).sum()
+    }
+
+    /// A client that has polled in vain must not be told to retry that request.
+    fn remove_advice_for_polls(&mut self) {
+        for WaitSummary { wait, .. } in self.waits.iter().filter(|it| it.unresolved) {
+            let polls = self
+                .causes
+                .iter_mut()
+                .filter(|it| it.region == wait.region && it.operation == wait.operation);
+            for explanation in polls.flat_map(|it| &mut it.explanations) {
+                Arc::make_mut(explanation).advice = None;
+            }
+        }
+    }
+
     /// Records that the command succeeded: no failed request is its failure, and it needs no advice.
     pub fn mark_errors_handled(&mut self) {
+        self.waits.iter_mut().for_each(|it| it.unresolved = false);
         let mut summaries = summary::Summaries::default();
         for mut cause in self.causes.drain(..) {
             if matches!(

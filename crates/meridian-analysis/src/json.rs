@@ -9,7 +9,7 @@ use meridian_judge::history::HistoryEvent;
 use serde::Serialize;
 use serde_json::{Value, json as document};
 
-use crate::application::Clients;
+use crate::application::{Application, Clients};
 use crate::key::{Annotated, Annotator};
 use crate::run::{PromiseStatus, Run};
 use crate::unknown::unknown;
@@ -63,6 +63,7 @@ pub fn summary(run: &Run<'_>) -> Value {
         "qualifier": run.gaps.headline(""),
         "warnings": run.gaps.warnings().chain(run.warnings.iter().copied()).collect::<Vec<_>>(),
         "application": run.application,
+        "unresolved_waits": run.application.map(Application::unresolved_waits).unwrap_or_default(),
         "service": run.service,
         "output": run.failure_output(),
         "key_names": key_names.collect::<BTreeMap<_, _>>(),

@@ -103,13 +103,17 @@ fn write(run: &Run<'_>, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {
     Ok(())
 }
 
-/// The requests that failed or returned old data, with their causes.
+/// The unresolved waits, and the requests that failed or returned old data, with their causes.
 fn causes(run: &Run<'_>) -> String {
     let all = run.application.iter().flat_map(|it| &it.causes);
     let lines = all.take(CAUSES_MAX).flat_map(|it| {
         std::iter::once(it.title()).chain(it.lines().map(|line| format!("    {line}")))
     });
-    lines.collect::<Vec<_>>().join("\n")
+    let waits = run
+        .application
+        .iter()
+        .flat_map(|it| it.unresolved_wait_lines());
+    waits.chain(lines).collect::<Vec<_>>().join("\n")
 }
 
 fn write_case(case: &Case, causes: &str, xml: &mut Writer<&mut Vec<u8>>) -> io::Result<()> {

@@ -14,7 +14,7 @@ mod unknown;
 
 pub use application::{
     Application, ApplicationBuilder, AtRisk, Calls, CauseSummary, FaultImpact, Habit,
-    OperationSummary, Refusal, RequestResult,
+    OperationSummary, Refusal, RequestResult, WaitSummary, total_wait_ms,
 };
 pub use gaps::{Gap, Gaps};
 pub use json::{events, json, summary};

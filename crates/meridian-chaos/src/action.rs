@@ -9,6 +9,8 @@ use crate::{At, Effect, Fault, ProposalFate};
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Action<'a> {
     Request(OnRequest<'a>),
+    /// After this many messages.
+    Stream(OnStream, u64),
     Message(OnMessage<'a>),
     Node(OnNode),
     Read(&'a Stale),
@@ -28,6 +30,12 @@ pub(crate) enum OnRequest<'a> {
     DelayResponse(&'a Delay),
     ResetConnection,
     LoseResponse,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum OnStream {
+    Break,
+    Stall,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -65,7 +73,7 @@ pub(crate) enum OnKey<'a> {
 
 impl Fault {
     pub(crate) fn action(&self) -> Action<'_> {
-        use Action::{Key, Message, Node, Once, Proposal, Read, Request};
+        use Action::{Key, Message, Node, Once, Proposal, Read, Request, Stream};
         let on_node = matches!(self.at, At::Node(_));
         let on_requests = matches!(self.at, At::Calls(_));
         match &self.effect {
@@ -77,6 +85,8 @@ impl Fault {
             Effect::Refuse(it) => Request(OnRequest::Refuse(it)),
             Effect::DelayResponse(it) => Request(OnRequest::DelayResponse(it)),
             Effect::Reset(()) => Request(OnRequest::ResetConnection),
+            Effect::BreakStream(it) => Stream(OnStream::Break, it.after.unwrap_or(1)),
+            Effect::StallStream(it) => Stream(OnStream::Stall, it.after.unwrap_or(1)),
             Effect::Cut(()) if on_node => Node(OnNode::Isolate),
             Effect::Pause(()) if on_node => Node(OnNode::Pause),
             Effect::Crash(()) | Effect::PutBack(_) => Node(OnNode::Crash),
@@ -142,6 +152,7 @@ impl Fault {
             }
             Action::Message(OnMessage::Duplicate)
             | Action::Request(_)
+            | Action::Stream(..)
             | Action::Read(_)
             | Action::Key(_)
             | Action::Once => false,
@@ -162,7 +173,7 @@ impl Fault {
     pub fn affects_raft(&self) -> bool {
         match self.action() {
             Action::Message(_) | Action::Node(_) | Action::Proposal(_) | Action::Once => true,
-            Action::Request(_) | Action::Read(_) | Action::Key(_) => false,
+            Action::Request(_) | Action::Stream(..) | Action::Read(_) | Action::Key(_) => false,
         }
     }
 }

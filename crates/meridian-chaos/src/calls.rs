@@ -137,7 +137,7 @@ impl Faults {
         }
         let here = self.by_region().on_calls(call.region);
         for fault in here.filter(|it| it.is_there(now_ms) && it.is_about(call)) {
-            if fault.strikes(odds) {
+            if matches!(fault.action(), Action::Request(_)) && fault.strikes(odds) {
                 effects.add(fault, call.service, odds);
             }
         }
@@ -160,10 +160,14 @@ impl Fault {
     }
 
     fn can_affect(&self, service: Service, operation: &str) -> bool {
-        self.action() != Action::Request(OnRequest::ShortenPage) || service.paginates(operation)
+        match self.action() {
+            Action::Request(OnRequest::ShortenPage) => service.paginates(operation),
+            Action::Stream(..) => operation == meridian_kms::WATCH_KEY_SET,
+            _ => true,
+        }
     }
 
-    fn is_about(&self, call: &IncomingCall<'_>) -> bool {
+    pub(crate) fn is_about(&self, call: &IncomingCall<'_>) -> bool {
         let At::Calls(calls) = &self.at else {
             return false;
         };

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use meridian_crypto::MaterialId;
 use meridian_input::limits::LONGEST_DURATION;
-use meridian_kms::{AccountId, ErrorCode, KmsArn};
+use meridian_kms::{AccountId, ErrorCode, KmsArn, WATCH_KEY_SET};
 use meridian_proto::{FaultKind, v1};
 
 use crate::fault::node;
@@ -69,6 +69,9 @@ pub enum FaultError {
     /// The fault shortens the pages of an operation or a service that has none.
     #[error("the fault can never apply: {0} returns no paginated list")]
     NotPaginated(String),
+    /// The fault is on streams, and names another operation or service.
+    #[error("the fault can never apply: only WatchKeySet is a stream")]
+    NoStream,
     /// STS and IAM have no such error code.
     #[error(
         "{0:?} is not an error code of STS or IAM; set a status code, or use {UNAVAILABLE}, {known}",
@@ -231,6 +234,9 @@ impl Fault {
             Effect::Stale(it) => above_zero("by_ms", it.by_ms).map(drop),
             Effect::Bandwidth(it) => above_zero("bytes_per_s", it.bytes_per_s).map(drop),
             Effect::ShortPages(()) => check_pagination(&self.at, self.service()),
+            _ if self.kind().is_on_streams() && !self.targets_operation(WATCH_KEY_SET) => {
+                Err(FaultError::NoStream)
+            }
             Effect::Refuse(it) => check_refusal(it, self.service()),
             Effect::Stretch(it) if it.phase() == v1::stretch::Phase::Unspecified => {
                 Err(FaultError::Missing("phase"))

@@ -11,10 +11,10 @@ mod tests;
 
 use std::sync::Arc;
 
-use meridian_kms::{Operation, Reason, ReasonKind};
+use meridian_kms::{Operation, Reason, ReasonKind, WATCH_KEY_SET};
 
 pub use evidence::{Applied, ClusterFacts, Evidence, ExpiredMaterial, RequestEnd, StaleRead};
-pub use outcome::{Cause, Certainty, Explanation, RequestOutcome};
+pub use outcome::{Cause, Certainty, Explanation, RequestOutcome, names as fault_names};
 
 use crate::action::{Action, OnRequest};
 use crate::{Fault, Part, Stage};
@@ -38,8 +38,8 @@ pub fn explain(evidence: &Evidence<'_>) -> RequestOutcome {
         if applied.stage == Stage::Done && !matches!(evidence.end, RequestEnd::Unavailable { .. }) {
             acted.extend(outage::noticed(evidence, applied));
         }
-        if evidence.end == RequestEnd::Succeeded {
-            acted.extend(lag::pending_changes(evidence));
+        if let (RequestEnd::Succeeded, Some(key)) = (&evidence.end, &evidence.key) {
+            acted.extend(evidence.cluster.on_pending_changes(key, evidence.region));
         }
     }
     let mut faults: Vec<String> = acted.iter().map(|it| it.id.clone()).collect();
@@ -68,6 +68,7 @@ fn injected(evidence: &Evidence<'_>) -> Option<Explanation> {
     }
     let mut explanation = Explanation::injected(&faults);
     explanation.text += match applied.stage {
+        Stage::Hung if evidence.operation == WATCH_KEY_SET => " The stream stayed open and silent.",
         Stage::Delayed | Stage::Hung => " The request was held back, and had no effect.",
         Stage::Disconnected => " The connection was closed, and the request had no effect.",
         Stage::ResponseDelayed => " The request was processed, but the client stopped waiting.",

@@ -29,6 +29,7 @@ mod region_index;
 mod replication;
 mod service;
 mod staleness;
+mod streams;
 mod words;
 
 pub use authentication_error::AuthenticationError;
@@ -49,4 +50,5 @@ pub use queue::Queue;
 pub use replication::{ReplicationDelay, ReplicationMessage};
 pub use service::Service;
 pub use staleness::Staleness;
+pub use streams::StreamProgress;
 pub use words::{brief_words, place_of, words};

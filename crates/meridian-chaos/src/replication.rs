@@ -37,7 +37,11 @@ impl Fault {
             Action::Message(action) => self.on_link(action, route)?,
             Action::Node(action) => self.on_region(action, route)?,
             Action::Key(action) => (self.on_key(action, key_names, route, message)?, true),
-            Action::Request(_) | Action::Read(_) | Action::Proposal(_) | Action::Once => {
+            Action::Request(_)
+            | Action::Stream(..)
+            | Action::Read(_)
+            | Action::Proposal(_)
+            | Action::Once => {
                 return None;
             }
         };

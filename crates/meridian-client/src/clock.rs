@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use meridian_input::duration::show;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -47,17 +46,5 @@ impl CommandClock {
         while !self.time_left().is_zero() {
             let _ = tokio::time::timeout(self.time_left(), skips.changed()).await;
         }
-    }
-}
-
-/// To a tenth of a second, and from ten seconds on to whole ones.
-pub fn show_rounded(duration: Duration) -> String {
-    match duration.as_secs() {
-        0..10 => format!("{:.1}s", duration.as_secs_f64()),
-        _ => show(Duration::from_secs(
-            duration
-                .saturating_add(Duration::from_millis(500))
-                .as_secs(),
-        )),
     }
 }

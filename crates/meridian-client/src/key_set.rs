@@ -38,6 +38,19 @@ pub struct KeySet {
 }
 
 impl KeySet {
+    /// Whether a replica has imported pending material, and the primary does not know that yet.
+    pub fn is_unacknowledged(&self, region: &str, id: &str) -> bool {
+        let Some(primary) = self.at(region).and_then(|it| self.at(&it.primary_region)) else {
+            return false;
+        };
+        let member = primary.members.iter().find(|it| it.region == region);
+        self.material(region, id)
+            .is_some_and(|it| it.import_state.as_deref() == Some(IMPORTED))
+            && material(primary, id)
+                .is_some_and(|it| it.key_material_state == PENDING_IMPORT_AND_ROTATION)
+            && member.is_some_and(|it| !it.held_key_material_ids.iter().any(|held| held == id))
+    }
+
     /// Takes the newer state of a region and gives what became different, in words.
     pub fn learn(&mut self, region: &str, state: KeySetState) -> Vec<String> {
         let outdated = self.outdated.remove(region);
@@ -167,7 +180,7 @@ fn differences(before: Option<&KeySetState>, after: &KeySetState) -> Vec<String>
         && old.waiting_for_regions != new.waiting_for_regions
     {
         lines.push(match new.waiting_for_regions.as_slice() {
-            [] => "every region has confirmed the rotation".to_owned(),
+            [] => "every region has acknowledged the rotation".to_owned(),
             regions => format!("rotation waits for {}", regions.join(", ")),
         });
     }
@@ -280,7 +293,7 @@ mod tests {
         rotating.rotation = waiting(&[]);
         assert_eq!(
             set.learn("us", rotating),
-            ["every region has confirmed the rotation"]
+            ["every region has acknowledged the rotation"]
         );
     }
 

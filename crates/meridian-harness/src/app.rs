@@ -20,7 +20,7 @@ use crate::skip_waits::SkipWaits;
 use crate::test_runner::Plugins;
 
 pub(crate) use capture::OutputTail;
-pub use env::AppEnv;
+pub use env::{AppEnv, grpc_target};
 pub use env_var::env_var;
 pub(crate) use process::run_process;
 pub use process::{Exit, Output, original_limits, run_shell, spawn};

@@ -67,6 +67,7 @@ pub(crate) struct Launcher {
     pub settings: ClusterSettings,
     pub scenario: Scenario,
     pub app: AppOptions,
+    pub has_application: bool,
     pub role: Option<RunRole>,
     /// For histories and AWS configuration files.
     pub directory: PathBuf,
@@ -193,6 +194,15 @@ impl Clusters {
             tracing::warn!(why, "the other services were not reset");
         }
         Ok(())
+    }
+
+    /// Ends the waits that are open, and notes the end of the run in each history.
+    pub async fn end_run(&self) {
+        for member in self.members().await {
+            if let Ok(cluster) = member.interceptor().await {
+                cluster.end_run();
+            }
+        }
     }
 
     pub async fn members(&self) -> Vec<Arc<Member>> {
@@ -336,6 +346,9 @@ impl Launcher {
         env.set.extend(proxy.iter().flat_map(AwsProxy::variables));
 
         cluster.interceptor().set_seed(self.scenario.seed);
+        if self.has_application {
+            cluster.interceptor().begin_run();
+        }
         if number > 0 || self.intercepts_from_start() {
             self.intercept_calls(cluster.interceptor(), number);
         }
@@ -408,28 +421,39 @@ impl Launcher {
             .unwrap_or_default();
         let on_message = {
             let skipper = skipper.clone();
-            move |invocation: &str, sent| {
+            move |invocation: &str| {
                 if let Some(skipper) = skipper.upgrade() {
-                    skipper.record_message(invocation, sent);
+                    skipper.record_arrival(invocation);
                 }
             }
         };
         let before: BeforeCall = Arc::new(move |call, preview| {
             let is_application = call.invocation.as_deref() != Some(BYSTANDER);
-            if let Some(missed_faults) = missed_faults.upgrade().filter(|_| is_application) {
+            if let Some(missed_faults) = missed_faults
+                .upgrade()
+                .filter(|_| is_application && !call.is_stream())
+            {
                 missed_faults.record_request(number, call.client_port);
             }
             let held = triggers.hold(number, &call);
             let tracer = tracer.as_ref().and_then(Weak::upgrade);
             let skipper = skipper.upgrade().filter(|_| is_application);
             async move {
-                let request =
-                    OptionFuture::from(skipper.map(|it| it.open_request(number, &call))).await;
+                let request = OptionFuture::from(
+                    skipper
+                        .clone()
+                        .filter(|_| !call.is_stream())
+                        .map(|it| it.open_request(number, &call)),
+                )
+                .await;
                 held.await;
                 let mut interception = match tracer.filter(|_| is_application) {
-                    Some(tracer) => tracer.intercept(number, call, preview).await,
+                    Some(tracer) => tracer.intercept(number, call.clone(), preview).await,
                     None => Interception::default(),
                 };
+                if let Some(skipper) = skipper.filter(|_| call.is_stream()) {
+                    skipper.open_stream(number, &call, &mut interception);
+                }
                 if let Some(request) = request {
                     let after = interception.after.take();
                     interception.after = Some(Box::new(|outcome| {

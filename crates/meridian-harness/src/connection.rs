@@ -8,7 +8,7 @@ use anyhow::{Context, anyhow};
 use meridian_client::{Cluster, Region};
 use meridian_kms::{KeyRef, Operation, Request, Response};
 use meridian_node::{CallInterceptor, EmulatedClock, RunningCluster};
-use meridian_proto::v1::{AddFaultRequest, Fault};
+use meridian_proto::v1::{AddFaultRequest, Fault, SkipTimeRequest};
 
 /// Clients for a cluster and, if it runs in this process, for its nodes.
 #[derive(Clone)]
@@ -16,7 +16,7 @@ pub struct Connection {
     pub(crate) client: Cluster,
     /// Direct access to a cluster in this process.
     pub(crate) local: Option<CallInterceptor>,
-    /// The clock of that cluster. For any other, it keeps real time.
+    /// The clock of that cluster. For any other, only a `skip` step makes it jump.
     pub(crate) clock: EmulatedClock,
     /// A client for each node's own port, by region and node ID.
     nodes: BTreeMap<(String, u64), Region>,
@@ -64,6 +64,24 @@ impl Connection {
         };
         let found = self.nodes.get(&(name.to_owned(), node)).cloned();
         found.ok_or_else(|| anyhow!("{name} has no node {node}"))
+    }
+
+    /// Lets time pass for the cluster, and for the timeline.
+    pub(crate) async fn skip_time(&self, milliseconds: u64) -> anyhow::Result<()> {
+        let response = self
+            .client
+            .skip_time(SkipTimeRequest { milliseconds })
+            .await?;
+        if self.local.is_none() {
+            self.clock.jump_to(
+                self.clock
+                    .skipped_ms()
+                    .saturating_add_unsigned(milliseconds),
+            );
+        }
+        response.incomplete.map_or(Ok(()), |why| {
+            Err(anyhow!("a region has not caught up: {why}"))
+        })
     }
 
     /// Starts a fault. In this process it also waits until crashed nodes are down.

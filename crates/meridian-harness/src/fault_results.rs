@@ -47,6 +47,7 @@ pub struct FaultCounts {
     pub affected_calls: u64,
     pub affected_requests: u64,
     pub affected_attempts: u64,
+    pub prolonged_waits: u64,
 }
 
 impl FaultCounts {
@@ -56,6 +57,7 @@ impl FaultCounts {
             affected_calls: calls,
             affected_requests: calls,
             affected_attempts: calls,
+            prolonged_waits: 0,
         }
     }
 
@@ -63,6 +65,7 @@ impl FaultCounts {
         self.affected_calls += impact.affected_calls;
         self.affected_requests += impact.affected_requests;
         self.affected_attempts += impact.affected_attempts;
+        self.prolonged_waits += impact.prolonged_waits;
     }
 }
 
@@ -127,7 +130,7 @@ impl FaultEvidence<'_> {
             },
         };
         let fault = fault.words();
-        let problem = match (began, counts.affected_requests) {
+        let problem = match (began, counts.affected_requests + counts.prolonged_waits) {
             (false, _) => {
                 Some("never started: the test made no such call, or its key was unusable")
             }
@@ -157,7 +160,11 @@ impl FaultEvidence<'_> {
         let fault = text.cloned().unwrap_or_else(|| step.action.words());
         let is_service_outage = self.plan.scenario.service.is_some()
             && matches!(&step.action, Action::Fault { fault, .. } if outage_of(fault).is_some());
-        let problem = match (began, counts.affected_requests, missing_key) {
+        let problem = match (
+            began,
+            counts.affected_requests + counts.prolonged_waits,
+            missing_key,
+        ) {
             // Its step, or the end of the service, is the failure.
             (false, ..) if self.plan.scenario.service.is_some() => None,
             (false, ..) => Some(match &step.trigger {

@@ -18,6 +18,7 @@ use crate::app::AppOptions;
 use crate::connection::Connection;
 use crate::error::advice;
 use crate::fault_step::FaultStep;
+use crate::skip_waits::SkipWaits;
 
 /// The time limit of a scenario that sets none.
 const DEFAULT_TIME_LIMIT: Span = Span::of_ms(600_000);
@@ -118,6 +119,19 @@ impl Plan {
             None => self.scenario.run = words.collect(),
         }
         self.command = command.to_vec();
+    }
+
+    /// Applies `--skip-waits`.
+    ///
+    /// # Errors
+    /// The scenario has a service.
+    pub fn skip_all_waits(&mut self) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            self.scenario.service.is_none(),
+            "--skip-waits does not work with a service, whose probes run in real time"
+        );
+        self.app.skip_waits = SkipWaits::All;
+        Ok(())
     }
 
     /// Sets the time limit, unless the scenario has set a shorter one.

@@ -161,11 +161,6 @@ impl RunResult {
         self.traffic.plugin_variable.filter(|_| !has_reported)
     }
 
-    /// Whether the application has opened a WatchKeySet stream.
-    pub fn has_watched_keys(&self) -> bool {
-        self.traffic.has_watched_keys
-    }
-
     /// The limits, then the steps.
     pub fn expectations(&self) -> impl Iterator<Item = &Case> {
         self.limits.iter().chain(&self.steps)
@@ -203,7 +198,10 @@ impl RunResult {
     pub(crate) fn lacks_calls(&self) -> bool {
         let has_none = match &self.service {
             Some(service) => service.observations.requests.is_empty(),
-            None => self.application.requests == 0 && self.histories.is_some(),
+            None => {
+                self.application.requests + self.application.streams() == 0
+                    && self.histories.is_some()
+            }
         };
         self.exit.is_some() && has_none && !self.allow_no_calls
     }
@@ -214,7 +212,7 @@ pub fn step_cases(outcome: &ScenarioResult) -> Vec<Case> {
     let judged = outcome.steps.iter().filter(|step| step.met.is_some());
     let steps = judged.map(|step| Case {
         name: format!("step {}", step.step),
-        failure: (step.met == Some(false)).then(|| step.failure()),
+        failure: (step.met == Some(false)).then(|| step.failure_with_cause()),
     });
     steps.collect()
 }

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use meridian_analysis::Gaps;
-use meridian_client::clock::show_rounded;
+use meridian_analysis::{Application, Gaps};
+use meridian_input::duration::show_rounded;
 use serde::Serialize;
 
 /// A shorter wait is not worth a hint.
 const HINT_FROM_MS: u64 = 5_000;
+const NOT_SKIPPED_FROM_MS: u64 = 2_000;
 
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct RunTime {
@@ -16,6 +17,10 @@ pub struct RunTime {
     pub skipped_ms: u64,
     /// The part of `skipped_ms` during which the clock of the waiting program did not move.
     pub skipped_for_reads_ms: u64,
+    /// The same while it waited on a stream.
+    pub skipped_for_streams_ms: u64,
+    /// With `--skip-waits`: how long the application was in waits in real time.
+    pub not_skipped_ms: u64,
     /// Whether a process could have skipped time together with the cluster.
     #[serde(skip)]
     pub has_plugin: bool,
@@ -25,14 +30,36 @@ pub struct RunTime {
 }
 
 impl RunTime {
+    /// For a run that skips waits.
+    pub(crate) fn count_unskipped(&mut self, application: &Application) {
+        // A poll takes some real time however long its pause is.
+        let waits = application.waits.iter().map(|it| &it.wait);
+        let waits = waits.filter(|it| it.is_stream() || it.skipped_ms == 0);
+        let real_ms = waits.map(|it| {
+            it.duration_ms()
+                .unsigned_abs()
+                .saturating_sub(it.skipped_ms)
+        });
+        self.not_skipped_ms = real_ms
+            .filter(|it| *it >= NOT_SKIPPED_FROM_MS)
+            .sum::<u64>()
+            .min(self.real_ms);
+    }
+
     /// Nothing unless time was skipped.
     pub fn summary(&self) -> Option<String> {
         let (emulated, real) = (show(self.emulated_ms), show(self.real_ms));
         (self.skipped_ms > 0).then(|| format!("{emulated} of emulated time took {real}"))
     }
 
-    /// For a run that mostly waited.
+    /// For a run that has waited in real time.
     pub fn hint(&self) -> Option<String> {
+        if self.not_skipped_ms > 0 {
+            return Some(format!(
+                "{} of waiting could not be skipped: no event was due, or the program had other work or I/O",
+                show(self.not_skipped_ms)
+            ));
+        }
         let (waited, real) = (show(self.waited_ms.min(self.real_ms)), show(self.real_ms));
         (self.waited_ms >= HINT_FROM_MS.max(self.real_ms / 2)).then(|| {
             format!("the command waited for KMS for {waited} of {real}; --skip-waits skips that")
@@ -47,6 +74,14 @@ impl RunTime {
                 "the program's own timeouts were not tested: the cluster skipped {} while it \
                  repeated a read, and its clock did not move",
                 show(self.skipped_for_reads_ms)
+            );
+            gaps.add(what, "run it once without --skip-waits");
+        }
+        if self.skipped_for_streams_ms > 0 {
+            let what = format!(
+                "timeouts other than gRPC deadlines were not tested: the cluster skipped {} while the \
+                 program waited on a stream, and its clock did not move",
+                show(self.skipped_for_streams_ms)
             );
             gaps.add(what, "run it once without --skip-waits");
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use futures::future::BoxFuture;
+use meridian_analysis::total_wait_ms;
 use meridian_chaos::Profile;
 use meridian_client::CLOCK_VARIABLE;
 use meridian_node::{ClusterSettings, EmulatedClock};
@@ -206,6 +207,7 @@ impl Runner<'_> {
             },
             scenario: self.plan.scenario.clone(),
             app: self.plan.app.clone(),
+            has_application: has_command,
             role: self.plan.app.role.clone().map(RunRole::new),
             directory: directory.path().to_owned(),
             faults: self.faults.clone(),
@@ -264,14 +266,17 @@ impl Runner<'_> {
                 &self.launchers,
                 isolate_plugin_loaded,
             );
+            // Skipping would hide the timeout of a program whose clock cannot move.
+            let may_skip =
+                result.command_failure().is_none() || result.traffic.plugin_variable.is_some();
             let time = &mut result.time;
             if let Some(skipper) = &skipper {
-                (time.skipped_for_reads_ms, time.has_plugin) =
-                    (skipper.skipped_for_reads_ms(), skipper.has_plugin());
-            } else if result.service.is_none() {
-                time.waited_ms = result.traffic.waited_ms;
+                skipper.add_to(time);
+            } else if result.service.is_none() && may_skip {
+                time.waited_ms = total_wait_ms(result.application.waits.iter().map(|it| &it.wait));
             }
             if skip_waits == SkipWaits::All {
+                time.count_unskipped(&result.application);
                 let time_limit_ms = self.plan.scenario.time_limit.ms().unsigned_abs();
                 result.gaps.add_all(&time.gaps(time_limit_ms));
             }

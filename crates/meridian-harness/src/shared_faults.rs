@@ -39,6 +39,10 @@ impl SharedFaults {
         self.clusters[number].clone()
     }
 
+    pub fn clusters(&self) -> &[Connection] {
+        &self.clusters
+    }
+
     /// Gives a new or reset cluster what the run has set so far.
     pub async fn apply_to(&self, number: usize) -> anyhow::Result<()> {
         let cluster = &self.clusters[number];

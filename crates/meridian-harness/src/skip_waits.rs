@@ -3,8 +3,10 @@
 
 mod awaited_change;
 mod processes;
-pub(crate) mod repeated_reads;
+mod repeated_reads;
 pub(crate) mod server;
+mod stream_waits;
+mod streams;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,6 +19,9 @@ use tokio::sync::watch;
 use awaited_change::AwaitedChange;
 use processes::Processes;
 use repeated_reads::{Read, RepeatedReads};
+use streams::Streams;
+
+use crate::run_time::RunTime;
 
 /// A wait without a timer of its own skips only to events within this time.
 const EVENT_HORIZON_MS: u64 = 3_600_000;
@@ -34,7 +39,7 @@ pub enum SkipWaits {
     Never,
     /// Those of programs whose clock follows: Python, Node.js, and Go in a traced run.
     WithPlugin,
-    /// Also those of any other program that repeats a read.
+    /// Also those of any other program that repeats a read, or waits on a stream.
     All,
 }
 
@@ -54,6 +59,9 @@ struct State {
     open_requests: usize,
     reads: RepeatedReads,
     skipped_for_reads_ms: u64,
+    streams: Streams,
+    /// A scenario without an application is running, which waits whenever no step works.
+    has_only_timeline: bool,
 }
 
 /// Time does not jump past a request while this exists.
@@ -71,6 +79,8 @@ impl WaitSkipper {
             open_requests: 0,
             reads: RepeatedReads::default(),
             skipped_for_reads_ms: 0,
+            streams: Streams::default(),
+            has_only_timeline: false,
         });
         WaitSkipper {
             mode,
@@ -89,9 +99,15 @@ impl WaitSkipper {
         });
     }
 
-    /// The time that has passed for a program whose clock did not follow.
-    pub fn skipped_for_reads_ms(&self) -> u64 {
-        self.state().skipped_for_reads_ms
+    pub fn add_to(&self, time: &mut RunTime) {
+        let state = self.state();
+        time.skipped_for_reads_ms = state.skipped_for_reads_ms;
+        time.skipped_for_streams_ms = state.streams.skipped_ms;
+        time.has_plugin = state.processes.has_had_any();
+    }
+
+    pub fn set_only_timeline(&self, has_only_timeline: bool) {
+        self.change(|state| state.has_only_timeline = has_only_timeline);
     }
 
     /// Whether a plugin has connected.
@@ -99,10 +115,10 @@ impl WaitSkipper {
         self.state().processes.has_had_any()
     }
 
-    pub fn record_message(&self, invocation: &str, sent: Option<u64>) {
+    /// Notes a request that no region serves.
+    pub fn record_arrival(&self, invocation: &str) {
         self.change(|state| {
-            let known = state.sent.entry(invocation.to_owned()).or_default();
-            *known = sent.or(*known);
+            state.sent.entry(invocation.to_owned()).or_default();
         });
     }
 
@@ -169,7 +185,11 @@ impl WaitSkipper {
             let limit_ms = state
                 .processes
                 .idle_ms(self.clock.client_now_ms(), &state.sent, None);
-            limit_ms.filter(|_| state.open_requests == 0 && state.processes.wait_for_kms())
+            let is_waiting = state.has_only_timeline || state.processes.wait_for_kms();
+            let deadline_ms = state.streams.deadlines.next_event_ms().unwrap_or(u64::MAX);
+            limit_ms
+                .filter(|_| state.open_requests == 0 && is_waiting)
+                .map(|it| it.min(deadline_ms))
         };
         loop {
             changes.mark_unchanged();
@@ -213,13 +233,15 @@ impl WaitSkipper {
     fn jump(&self, state: &State, limit_ms: u64, clients_follow: bool) -> u64 {
         let step_ms = state
             .clocks()
+            .chain([&state.streams.deadlines])
             .filter_map(EmulatedClock::max_step_ms)
             .fold(limit_ms, u64::min);
         for clock in state.clocks() {
             clock.jump_to(clock.skipped_ms().saturating_add_unsigned(step_ms));
         }
-        if clients_follow {
-            self.move_clients(state, step_ms);
+        match clients_follow {
+            true => self.move_clients(state, step_ms),
+            false => state.streams.advance_deadlines(step_ms),
         }
         step_ms
     }
@@ -234,6 +256,7 @@ impl WaitSkipper {
             clock.advance_clients(by_ms);
         }
         state.processes.announce(self.clock.client_skipped_ms());
+        state.streams.advance_deadlines(by_ms);
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
@@ -284,6 +307,9 @@ impl OpenRequest {
 
 impl Drop for OpenRequest {
     fn drop(&mut self) {
-        self.skipper.change(|state| state.open_requests -= 1);
+        self.skipper.change(|state| {
+            state.open_requests -= 1;
+            state.streams.note_traffic();
+        });
     }
 }

@@ -10,6 +10,8 @@ use std::time::Duration;
 use meridian_chaos::{At, Effect, Fault, Service};
 use meridian_kms::Region;
 use meridian_node::{EmulatedClock, InjectedState, Injection};
+use meridian_proto::v1::Delay;
+use meridian_scenario::Span;
 use meridian_scenario::planned_fault::{
     FaultScope, OUTAGE_ATTEMPTS, PlannedAction, PlannedFault, SDK_ATTEMPTS,
 };
@@ -52,6 +54,8 @@ pub(crate) struct ActiveFault {
     refused: usize,
     /// When the requests that a quota has admitted are paid for.
     quota_used_until: Duration,
+    /// When a broken stream can be opened again.
+    reopens_at_ms: Option<i64>,
 }
 
 impl ActiveFault {
@@ -81,6 +85,7 @@ impl ActiveFault {
             racing_places: BTreeSet::new(),
             counted: 0,
             refused: 0,
+            reopens_at_ms: None,
             quota_used_until: clock.elapsed(),
             clock,
         }
@@ -152,6 +157,12 @@ impl ActiveFault {
         let (is_trigger, attempt) = (index == self.trigger, request.attempts.len());
         let is_in_scope = match self.planned.scope {
             FaultScope::Attempts(first) => is_trigger && attempt <= first,
+            FaultScope::Reopened(delay) if !is_trigger => {
+                return request.is_like(trigger)
+                    && trigger.end().is_injected()
+                    && self.delay_reopening(delay, injection);
+            }
+            FaultScope::Reopened(_) => attempt == 1,
             FaultScope::TestRequests => self.is_in_outage(request, trigger),
             FaultScope::TestReads(part) => {
                 released_stale::affects(request, part, trigger)
@@ -204,6 +215,21 @@ impl ActiveFault {
             }
         }
         is_in_scope
+    }
+
+    /// Holds back new streams until `delay` after the first of them. Returns whether this is one.
+    fn delay_reopening(&mut self, delay: Span, injection: &mut Injection) -> bool {
+        let now_ms = self.clock.elapsed_ms();
+        let left_ms = *self.reopens_at_ms.get_or_insert(now_ms + delay.ms()) - now_ms;
+        let Some(mut fault) = self.scoped.clone().filter(|_| left_ms > 0) else {
+            return false;
+        };
+        Arc::make_mut(&mut fault).effect = Effect::Delay(Delay {
+            by_ms: left_ms.unsigned_abs(),
+            ..Delay::default()
+        });
+        injection.faults.push(fault);
+        true
     }
 
     fn skips(&mut self) -> bool {
@@ -297,6 +323,7 @@ mod tests {
                 invocation: Some(words[2].into()),
                 request_id: String::new(),
                 client_port: None,
+                timeout: None,
             });
             match fault.apply(&builder.trace.requests, index, &mut Injection::default()) {
                 true => 'x',

@@ -140,6 +140,7 @@ impl<'a> Timeline<'a> {
             () = stalled => (Ok(()), Exit::TimedOut),
             done = self.run_steps(&mut held) => (done, Exit::TimedOut),
         };
+        self.skip_idle_time(false);
         drop(held);
         self.held_calls.clear();
         self.tasks.shutdown().await;
@@ -155,6 +156,9 @@ impl<'a> Timeline<'a> {
                     }
                 }
             }
+        }
+        if let Some(clusters) = self.clusters {
+            clusters.end_run().await;
         }
         if let Some(stop) = self.stop_app.take() {
             // The application may have ended already.
@@ -215,6 +219,7 @@ impl<'a> Timeline<'a> {
                 // Creating the initial keys does not count against the quotas.
                 let is_in_setup = self.schedule.zero_ms().is_none();
                 clusters.set_quotas_paused(is_in_setup).await;
+                self.skip_idle_time(!is_in_setup);
             }
             if let Some(service) = service.filter(|_| was_in_setup) {
                 if let Some(zero_ms) = self.schedule.zero_ms() {
@@ -299,8 +304,13 @@ impl<'a> Timeline<'a> {
                 on_service.push((id, action));
             } else if !matches!(task, Task::Run(_)) {
                 let (context, trigger) = (self.context.clone(), self.triggers.get(&step).copied());
-                let work = self.clock.work().begin();
-                let task = async move { (id, context.run(task, trigger).await, work) };
+                let work = self.clock.work().clone();
+                // A skip waits for all other work.
+                let guard = (!matches!(task, Task::Skip(_))).then(|| work.begin());
+                let task = async move {
+                    let ending = context.run(task, trigger).await;
+                    (id, ending, guard.unwrap_or_else(|| work.begin()))
+                };
                 self.tasks.spawn(task);
             }
         }
@@ -318,6 +328,18 @@ impl<'a> Timeline<'a> {
             self.start_app(Some(id));
         }
         Ok(())
+    }
+
+    /// With an application, its own waits decide when time passes.
+    fn skip_idle_time(&self, skips: bool) {
+        if let Some(server) = self
+            .context
+            .clock_server
+            .as_ref()
+            .filter(|_| self.plan.command.is_empty())
+        {
+            server.skipper.set_only_timeline(skips);
+        }
     }
 
     fn publish_progress(&self) {

@@ -22,6 +22,10 @@ pub struct Trace {
     pub tests: BTreeMap<String, TestRecord>,
     /// In the order of their first attempts.
     pub requests: Vec<TracedRequest>,
+    /// The WatchKeySet streams, each with the index of the request after it. Those of a test that has
+    /// a fault at a stream are in `requests` instead, so no other fault counts or affects streams.
+    #[serde(skip)]
+    pub streams: Vec<TracedRequest>,
     /// For each test fault of the scenario, the index of the request at which it began.
     pub triggers: Vec<Option<usize>>,
     /// The test runners that ran without a plugin, such as `mocha 13.0.0`.
@@ -154,6 +158,14 @@ pub struct TracedRequest {
     /// Set if the test fault `hide` has changed its answer.
     #[serde(skip)]
     pub missed: Option<Race>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stream: Option<StreamFacts>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct StreamFacts {
+    pub has_deadline: bool,
+    pub messages: u64,
 }
 
 /// A request whose answer depends on whether an earlier write is visible.
@@ -195,7 +207,7 @@ pub struct Client {
     pub has_clock: bool,
     /// Its plugin carries out the fault `idle`.
     pub sees_cache_hits: bool,
-    /// Releases up to 0.3.0 knew no stack or client name for its requests, and their IDs had neither.
+    /// Earlier releases knew no stack or client name for its requests, and their IDs had neither.
     pub has_new_stack: bool,
 }
 
@@ -266,7 +278,7 @@ impl TracedRequest {
         success.or(ends.next()).unwrap_or(&AttemptEnd::NoResponse)
     }
 
-    /// Nothing for a call of STS or IAM.
+    /// Nothing for a stream, or a call of STS or IAM.
     pub fn kms_operation(&self) -> Option<Operation> {
         Operation::from_name(&self.operation)
     }

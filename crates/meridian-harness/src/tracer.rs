@@ -1,12 +1,14 @@
 //! Records the trace of a run, and carries out its test faults.
 
-use std::collections::BTreeMap;
+mod streams;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow};
 use futures::FutureExt;
-use meridian_kms::{KeyRef, Region, RegionName};
+use meridian_kms::{KeyRef, Region, RegionName, WATCH_KEY_SET};
 use meridian_node::{
     ArrivingCall, CallInterceptor, CallOutcome, EmulatedClock, Injection, Interception,
     RequestPreview, TimerKind,
@@ -33,6 +35,8 @@ pub(crate) const FAULT_ID_PREFIX: &str = "test-fault-";
 
 pub(crate) struct Tracer {
     plugins: Arc<Plugins>,
+    /// The tests that have a fault at a stream.
+    stream_tests: BTreeSet<Option<String>>,
     state: Mutex<State>,
     /// Held while faults begin and end, so that no call overtakes that.
     changing: tokio::sync::Mutex<()>,
@@ -94,7 +98,9 @@ impl Tracer {
             last_progress: Instant::now(),
         });
         let changing = tokio::sync::Mutex::default();
+        let at_streams = faults.iter().filter(|it| it.operation == WATCH_KEY_SET);
         Arc::new(Tracer {
+            stream_tests: at_streams.map(|it| it.test.clone()).collect(),
             plugins,
             state,
             changing,
@@ -157,7 +163,10 @@ impl Tracer {
         call: ArrivingCall,
         preview: Option<RequestPreview>,
     ) -> Interception {
-        let tracer = self.clone();
+        let (tracer, is_stream) = (self.clone(), call.is_stream());
+        if is_stream && let Some(interception) = self.record_unaffected_stream(&call) {
+            return interception;
+        }
         let is_write = preview.as_ref().is_some_and(RequestPreview::is_write);
         let interceptor = self.state().clusters[&cluster].clone();
         // A client that gives up must not cancel the changes.
@@ -172,6 +181,14 @@ impl Tracer {
             return Interception::default();
         };
         let failure = injected_failure(&injection).unwrap_or(AttemptEnd::Failed);
+        if is_stream {
+            let listeners = vec![self.listener(move |it| &mut it.requests[request], failure)];
+            return Interception {
+                injection,
+                listeners,
+                ..Interception::default()
+            };
+        }
         let before = is_write.then(|| interceptor.all_states());
         let issues =
             |it: &ActiveFault| it.trigger == request && it.planned.scope == FaultScope::LaterUses;
@@ -198,6 +215,7 @@ impl Tracer {
             injection,
             expires_soon,
             after,
+            ..Interception::default()
         }
     }
 
@@ -264,6 +282,11 @@ impl State {
 
     /// Reads the runners' new events, and ends the faults whose test or time is over.
     fn catch_up(&mut self) -> Vec<Change> {
+        self.read_events();
+        self.remove_ended_faults()
+    }
+
+    fn read_events(&mut self) {
         for event in self.files.new_events() {
             if !matches!(event, TestEvent::Call { .. }) {
                 // real time: for the stall limit.
@@ -271,7 +294,6 @@ impl State {
             }
             self.builder.add_event(event);
         }
-        self.remove_ended_faults()
     }
 
     fn remove_ended_faults(&mut self) -> Vec<Change> {
@@ -407,7 +429,12 @@ impl State {
 /// How an attempt with these faults ends, if they fail it.
 fn injected_failure(injection: &Injection) -> Option<fn(String) -> AttemptEnd> {
     let effects = || injection.faults.iter().map(|it| &it.effect);
-    if effects().any(|it| matches!(it, Effect::Refuse(_) | Effect::Disconnect(()))) {
+    if effects().any(|it| {
+        matches!(
+            it,
+            Effect::Refuse(_) | Effect::Disconnect(()) | Effect::BreakStream(_)
+        )
+    }) {
         return Some(AttemptEnd::Refused);
     }
     effects()

@@ -9,7 +9,6 @@ use meridian_node::{RequestListener, RequestRecord};
 
 use crate::role::RoleUsage;
 use crate::service::request_recorder::RequestRecorder;
-use crate::skip_waits::repeated_reads::{Read, RepeatedReads};
 
 /// Distinct services and rejections that are counted. Clients choose their names.
 const KINDS_MAX: usize = 16;
@@ -26,30 +25,11 @@ pub(crate) struct Traffic {
     pub identity_requests: BTreeMap<String, usize>,
     pub rejections: BTreeMap<Rejection, usize>,
     pub role_usage: RoleUsage,
-    pub has_watched_keys: bool,
     pub has_listed_aliases: bool,
     pub has_listed_keys: bool,
     pub key_requests: Vec<KeyRequest>,
     /// The variable through which the SDK of a request would have loaded a plugin.
     pub plugin_variable: Option<&'static str>,
-    /// The time before polls, and before the ends of streams.
-    pub waited_ms: u64,
-    reads: RepeatedReads,
-    last_request_ms: Option<i64>,
-}
-
-impl Traffic {
-    fn add_wait_before(&mut self, request: &RequestRecord) {
-        let read = Read::of_record(request);
-        let is_wait =
-            self.reads.begin(read.as_ref()).is_some() || request.operation == "WatchKeySet";
-        self.reads.finish(read.as_ref(), request.has_failed());
-        let last_ms = self
-            .last_request_ms
-            .replace(request.time_ms)
-            .filter(|_| is_wait);
-        self.waited_ms += last_ms.map_or(0, |it| it.abs_diff(request.time_ms));
-    }
 }
 
 /// Why a request reached no region.
@@ -143,10 +123,8 @@ impl RequestListener for TrafficRecorder {
         if let Some(service) = &self.service {
             service.add(request.clone().into(), 0);
         }
-        self.traffic().add_wait_before(request);
         let caller = request.caller.as_deref();
         self.traffic().role_usage.add(caller, &request.operation);
-        self.traffic().has_watched_keys |= request.operation == "WatchKeySet";
         self.traffic().has_listed_aliases |= request.operation == "ListAliases";
         self.traffic().has_listed_keys |= request.operation == "ListKeys";
         let agent = request.user_agent.as_deref().unwrap_or_default();

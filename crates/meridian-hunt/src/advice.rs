@@ -16,10 +16,15 @@ const AWAIT_ROTATION: &str = "Poll DescribeKey until CurrentKeyMaterialId has ch
 /// `fault` is the one that is responsible.
 pub fn advice(problem: &Problem, fault: Option<&TestFault>) -> &'static str {
     let item = problem.damage.map(|it| it.change.0);
+    let cause = problem.wait.as_ref().and_then(|it| it.wait.cause.as_ref());
+    let has_waited = cause.is_some_and(|it| it.ends_by_itself);
     match (problem.cause.rule, problem.fatal.end()) {
         (Rule::Expiry, _) if fault.is_none() => RENEW_ALL_MATERIALS,
         _ if fault.is_some_and(is_longest_delay) => {
             "AWS's users report waits of this length: keep polling for at least as long."
+        }
+        (Rule::ReplicationLag | Rule::StaleRead, _) if has_waited => {
+            "It waits for the change, but not long enough: allow several minutes."
         }
         _ if item == Some(Item::MaterialsThatExpireEarly) => RENEW_ALL_MATERIALS,
         _ if item == Some(Item::EncryptionsUnderOldMaterial) => AWAIT_ROTATION,

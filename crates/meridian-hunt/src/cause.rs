@@ -32,6 +32,9 @@ pub enum Rule {
     OperatorChange,
     Expiry,
     Throttling,
+    NoReconnect,
+    NoDeadline,
+    MissedState,
     Undecided,
 }
 
@@ -53,6 +56,9 @@ impl Rule {
                 | Rule::NoBackoff
                 | Rule::StaleCache
                 | Rule::SlowFailover
+                | Rule::NoReconnect
+                | Rule::NoDeadline
+                | Rule::MissedState
                 | Rule::Undecided
         )
     }
@@ -142,6 +148,18 @@ impl Rule {
             Rule::Throttling => (
                 "throttling",
                 "The application exceeds AWS's request quota by itself: limit its rate, or retry for longer with backoff.",
+            ),
+            Rule::NoReconnect => (
+                "no-reconnect",
+                "A retry policy does not reopen a stream that was open: open it again after UNAVAILABLE, with backoff.",
+            ),
+            Rule::NoDeadline => (
+                "no-deadline",
+                "A stream can go silent without an error: give it a gRPC deadline, and open it again when that expires.",
+            ),
+            Rule::MissedState => (
+                "missed-state",
+                "A new stream starts at the current state: wait for the final state, not for one that passes.",
             ),
             Rule::Undecided => (
                 "undecided",

@@ -81,6 +81,11 @@ fn describe(fault: &TestFault) -> String {
         },
         TestEffect::Lose => format!("{call} succeeds but its response is lost"),
         TestEffect::Delay(by) => format!("{call} takes {:.1}s", by.ms() as f64 / 1_000.0),
+        TestEffect::BreakStream { after: 0, .. } => {
+            format!("{call} breaks before its first message")
+        }
+        TestEffect::BreakStream { after, .. } => format!("{call} breaks after message {after}"),
+        TestEffect::StallStream { .. } => format!("{call} stays open and silent"),
         TestEffect::Hang => format!("{call} gets no response"),
         TestEffect::Hide(_) | TestEffect::Stale(_) => {
             format!("the effect of {call} is not visible {}", length(fault))

@@ -6,6 +6,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use meridian_analysis::WaitSummary;
 use meridian_harness::trace::{AttemptEnd, Frame, TracedRequest};
 use meridian_scenario::writing::write_test_faults;
 use meridian_scenario::{Scenario, Span};
@@ -75,6 +76,8 @@ pub struct Finding {
     pub race: Option<KnownRace>,
     /// How long the application waited before it gave up under the longest delay.
     pub waited: Option<Span>,
+    /// The wait in which the test failed.
+    pub wait: Option<WaitSummary>,
     /// The application's own error.
     pub failure: String,
     pub advice: &'static str,
@@ -113,6 +116,9 @@ impl Finding {
             _ if self.hides_cause => format!("hides the cause of its error if {name}"),
             (_, Rule::NoBackoff, _) => format!("retries without a pause if {name}"),
             (_, Rule::StaleCache, _) => format!("still uses its cache if {name}"),
+            (_, Rule::NoReconnect, _) => format!("does not reconnect if {name}"),
+            (_, Rule::NoDeadline, _) => format!("waits without a deadline if {name}"),
+            (_, Rule::MissedState, _) => format!("waits for a state that has passed if {name}"),
             (_, Rule::GivesUp, _) => format!("gives up if {name}"),
             (_, Rule::KeyLeftOver, _) => format!("leaves a key behind if {name}"),
             (_, Rule::CachedError, _) => format!("keeps failing if {name}"),
@@ -200,6 +206,7 @@ impl Finding {
                 format!("{request} got {stale_answer} instead of {answer}"),
             ));
         }
+        details.extend(self.wait.as_ref().map(|it| ("wait", it.text())));
         if self.path.len() > 1 {
             let mut steps: Vec<_> = self
                 .path

@@ -1,8 +1,8 @@
 //! Traces for tests, in a short notation.
 
 use meridian_harness::trace::{
-    Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Race, Scope, TestOutcome,
-    TestRecord, Trace, TracedRequest,
+    Attempt, AttemptEnd, CallDetails, Client, Frame, KeyFacts, Race, Scope, StreamFacts,
+    TestOutcome, TestRecord, Trace, TracedRequest,
 };
 use meridian_harness::write_effect::{ItemChange, WriteEffect};
 use meridian_kms::{KeyId, KeyRef, RegionName};
@@ -59,6 +59,10 @@ pub fn trace(text: &str) -> Trace {
             races: Vec::new(),
             awaited_by: Default::default(),
             missed: None,
+            stream: (*operation == "WatchKeySet").then_some(StreamFacts {
+                has_deadline: true,
+                messages: 1,
+            }),
             is_grpc: false,
             stack: stack.split('<').map(frame).collect(),
             region: region(place),

@@ -188,6 +188,12 @@ kinds! {
         is_default: true, is_targeted: false, combines: true, in_fixtures: Never, follows: &[],
         on_failure: Is(Rule::StaleCache), changes_state: true, takes_time: false,
     }
+    // `verdict/streams.rs` chooses the rule.
+    Streams {
+        name: "streams", released_name: None, source: Inferred,
+        is_default: true, is_targeted: true, combines: false, in_fixtures: Never, follows: &[],
+        on_failure: Is(Rule::NoReconnect), changes_state: false, takes_time: true,
+    }
 }
 
 impl Kind {

@@ -120,6 +120,11 @@ impl Plan {
         for requests in by_test(fault_free).values() {
             plan.add_test(&suite.calls(requests), suite);
         }
+        for requests in suite.with_streams(fault_free) {
+            let mut calls = suite.calls(&requests);
+            calls.retain(|it| it.request.stream.is_some());
+            plan.add_test(&calls, suite);
+        }
         let mut distinct = BTreeSet::new();
         plan.races
             .retain(|it| distinct.insert((it.write.call_path, it.id)));
@@ -220,8 +225,12 @@ impl Plan {
         let on_path = hash((at_line, shape(request)));
         let key = match kind {
             _ if is_in_fixture => hash((on_path, &request.stack)),
+            // A hang takes long, and the line that opens a stream sets its deadline.
+            _ if matches!(variant.fault.effect, TestEffect::StallStream { .. }) => {
+                hash((fault, request.stack.first()))
+            }
             // These take time, so other tests get them only if a timeout is swallowed.
-            Kind::SlowCalls | Kind::HungCalls => on_path,
+            Kind::SlowCalls | Kind::HungCalls | Kind::Streams => on_path,
             _ if variant.fault.is_timed_outage() => on_path,
             _ => hash((
                 on_path,
@@ -405,7 +414,9 @@ impl Candidate {
 /// Whether a fault can break the later tests of its run.
 fn outlasts_test(fault: &TestFault, call: &Call<'_>) -> bool {
     let changes_key = match &fault.effect {
-        TestEffect::Operator(OperatorAction::AwaitExpiry) | TestEffect::Expire => return true,
+        TestEffect::Operator(OperatorAction::AwaitExpiry)
+        | TestEffect::Expire
+        | TestEffect::StallStream { .. } => return true,
         TestEffect::Operator(_) => true,
         TestEffect::Fault(it) => matches!(it.0.effect, Some(Effect::ExpireMaterial(()))),
         TestEffect::OtherClient { operation, .. } => operation == Operation::DisableKey.name(),

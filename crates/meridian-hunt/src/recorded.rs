@@ -23,6 +23,8 @@ pub fn record(evidence: &Evidence<'_>) {
             "exit_code": it.exit.map(Exit::code),
             "output": last_lines(&it.output, ERROR_LINES),
             "missing_material": it.missing_material,
+            "streams": it.trace.streams,
+            "waits": it.waits,
         })
     };
     let case = json!({
@@ -107,8 +109,10 @@ mod tests {
         (0..)
             .zip(&mut trace.requests)
             .for_each(|(index, it)| it.index = index);
+        trace.streams = read::<Option<_>>(&it["streams"]).unwrap_or_default();
         Run {
             trace,
+            waits: read::<Option<_>>(&it["waits"]).unwrap_or_default(),
             exit: read::<Option<u8>>(&it["exit_code"]).map(exit),
             output: read(&it["output"]),
             missing_material: read(&it["missing_material"]),

@@ -8,6 +8,7 @@ pub mod longest_delay;
 pub mod network;
 mod operator;
 pub mod staleness;
+mod streams;
 
 use meridian_chaos::{At, Effect};
 use meridian_kms::RegionName;
@@ -67,6 +68,7 @@ impl Variant {
 
 pub fn variants(kind: Kind, call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     match kind {
+        Kind::Streams => streams::faults(call),
         Kind::StaleRead => staleness::stale_reads(call, suite),
         Kind::RareStaleness => staleness::rare_staleness(call, suite),
         Kind::Deadlines => deadlines::deadlines(call, suite),

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use futures::future::LocalBoxFuture;
-use meridian_analysis::Gaps;
+use meridian_analysis::{Gaps, WaitSummary};
 use meridian_harness::app::{Exit, Output, run_shell};
 use meridian_harness::limits::missing_material;
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
@@ -72,7 +72,7 @@ pub struct Run {
     pub missing_keys: Option<String>,
     /// The variable that should have loaded a plugin.
     pub lost_plugin: Option<&'static str>,
-    pub has_watched_keys: bool,
+    pub waits: Vec<WaitSummary>,
 }
 
 impl RunExecutor for Runner<'_> {
@@ -143,7 +143,7 @@ impl<'a> Runner<'a> {
         Ok(Run {
             no_calls_causes: result.no_calls_causes().to_vec(),
             lost_plugin: result.lost_plugin(),
-            has_watched_keys: result.has_watched_keys(),
+            waits: result.application.waits.clone(),
             missing_keys: result.missing_keys_text(),
             gaps: result.gaps,
             setup_warnings: result.setup_warnings,

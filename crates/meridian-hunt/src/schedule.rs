@@ -49,6 +49,7 @@ impl Trial {
 pub fn delay_of(fault: &TestFault) -> Duration {
     let span = match (&fault.effect, &fault.until) {
         (TestEffect::Delay(by), _) => Some(*by),
+        (TestEffect::BreakStream { reopen_delay, .. }, _) => *reopen_delay,
         (TestEffect::Refuse { .. }, _) => None,
         // It is planned only where its time is skipped.
         _ if fault.is_timed_outage() || is_longest_delay(fault) => None,

@@ -26,6 +26,7 @@ use futures::{FutureExt as _, StreamExt};
 use meridian_harness::app::Exit;
 use meridian_harness::trace::balance::Balance;
 use meridian_harness::{Control, SkipWaits, advice};
+use meridian_kms::WATCH_KEY_SET;
 use meridian_scenario::{TestEffect, TestFault};
 
 use crate::baseline::Baseline;
@@ -43,6 +44,8 @@ const FAULT_FREE_TIME_LIMIT: Duration = Duration::from_secs(600);
 /// A run, and each test in it, may take this many times as long as in the fault-free run, and some more.
 const TIME_LIMIT_FACTOR: u32 = 5;
 const TIME_LIMIT_MARGIN: Duration = Duration::from_secs(30);
+/// Under faults at streams no SDK backs off, and a hang is the expected failure.
+const STREAM_MARGIN: Duration = Duration::from_secs(10);
 /// What a fault adds to the time limit for the SDK's backoff, and for a call that hangs. The longest
 /// default read timeout is boto3's 60 s.
 const BACKOFF_TIME: Duration = Duration::from_secs(60);
@@ -157,8 +160,7 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         requests: fault_free.trace.requests.len(),
         took: fault_free.took,
     });
-    let mut suite = Suite::of(&fault_free.trace);
-    suite.watches_keys = fault_free.has_watched_keys;
+    let suite = Suite::of(&fault_free.trace);
     let progress = RefCell::new(Progress {
         plan: Plan::new(Kind::selected(&options.only), &suite, &fault_free.trace),
         findings: Vec::new(),
@@ -383,7 +385,14 @@ impl Search<'_> {
         let times = fault_free.trace.tests.values().map(|it| it.duration);
         let longest = Costs::new(fault_free).start + times.max().unwrap_or_default();
         let delay = faults.iter().map(longest_delay).max().unwrap_or_default();
-        let stall_limit = longest * TIME_LIMIT_FACTOR + TIME_LIMIT_MARGIN + delay;
+        let is_on_streams =
+            !faults.is_empty() && faults.iter().all(|it| it.operation == WATCH_KEY_SET);
+        let margin = if is_on_streams {
+            STREAM_MARGIN
+        } else {
+            TIME_LIMIT_MARGIN
+        };
+        let stall_limit = longest * TIME_LIMIT_FACTOR + margin + delay;
         let injected: Duration = faults
             .iter()
             .map(|it| longest_delay(it) + BACKOFF_TIME)

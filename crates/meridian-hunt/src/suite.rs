@@ -137,8 +137,8 @@ impl<'a> Call<'a> {
 pub struct Suite {
     /// Whether a test runner reported.
     pub has_tests: bool,
-    /// Whether the application has opened a stream.
-    pub watches_keys: bool,
+    /// The streams of each test.
+    streams: BTreeMap<TestId, Vec<TracedRequest>>,
     /// Whether the application has a key or makes a call in a second region.
     pub is_multi_region: bool,
     /// Equal for the cases of one test function that make the same requests.
@@ -232,6 +232,13 @@ impl Suite {
             wrappers: wrappers(&fault_free.requests),
             ..Suite::default()
         };
+        for stream in &fault_free.streams {
+            suite
+                .streams
+                .entry(stream.scope.test.clone())
+                .or_default()
+                .push(stream.clone());
+        }
         let mut regions = BTreeSet::new();
         for (test, requests) in by_test(fault_free) {
             let function = test.as_ref().and_then(|it| it.split('[').next());
@@ -284,6 +291,28 @@ impl Suite {
         }
         suite.is_multi_region = regions.len() > 1;
         suite
+    }
+
+    /// Whether the test of a write has a stream on its key.
+    pub fn watches_key_of(&self, write: &TracedRequest) -> bool {
+        let mut streams = self.streams.get(&write.scope.test).into_iter().flatten();
+        streams.any(|it| it.may_share_key_with(write))
+    }
+
+    /// For each test that has streams, those among its requests in their order.
+    pub fn with_streams<'a>(
+        &'a self,
+        fault_free: &'a Trace,
+    ) -> impl Iterator<Item = Vec<&'a TracedRequest>> {
+        let mut requests = by_test(fault_free);
+        self.streams.iter().map(move |(test, streams)| {
+            let mut all: Vec<_> = streams
+                .iter()
+                .chain(requests.remove(test).unwrap_or_default())
+                .collect();
+            all.sort_by_key(|it| it.index);
+            all
+        })
     }
 
     pub fn signature(&self, test: &TestId) -> u64 {

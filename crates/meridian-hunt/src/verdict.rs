@@ -7,7 +7,9 @@ mod harm;
 mod id;
 mod races;
 mod rule;
+mod streams;
 
+use meridian_analysis::WaitSummary;
 use meridian_harness::trace::{Category, Frame, TestOutcome, TracedRequest};
 use meridian_scenario::planned_fault::SDK_ATTEMPTS;
 use meridian_scenario::test_fault::Item;
@@ -75,6 +77,8 @@ pub struct Problem {
     pub race: Option<KnownRace>,
     /// How long the application waited before it gave up under the longest delay.
     pub waited: Option<Span>,
+    /// The wait in which the test failed.
+    pub wait: Option<WaitSummary>,
 }
 
 /// One test in one run.
@@ -122,6 +126,9 @@ impl<'a> Evidence<'a> {
         match (self.began().last(), error) {
             (None, _) => Verdict::NotReached { test_failed },
             (Some((_, last)), None) => self.verdict_without_failure(last, &requests),
+            (_, Some(error)) if self.kind == Kind::Streams => {
+                self.verdict_on_stream(&error, &requests)
+            }
             (_, Some(error)) if error.timed_out && takes_time => Verdict::TestTimedOut,
             (_, Some(error)) => self.verdict_on_failure(&FailedTest::new(self, error, &requests)),
         }
@@ -258,7 +265,11 @@ impl<'a> Evidence<'a> {
             action.as_deref(),
         ];
         let qualifiers: Vec<_> = qualifiers.into_iter().flatten().collect();
-        let is_warning = in_fixture || is_chosen || self.is_rare || rule.is_warning();
+        let is_warning = in_fixture
+            || is_chosen
+            || self.is_rare
+            || rule.is_warning()
+            || self.kind == Kind::Streams;
         Problem {
             cause: id::cause(rule, trigger, fatal, &qualifiers),
             released_id: self.released_id(rule, trigger, fatal, in_fixture),
@@ -280,6 +291,10 @@ impl<'a> Evidence<'a> {
             noticed: 0,
             race: self.race_of(blamed, fatal),
             waited: self.waited(blamed),
+            wait: self
+                .unanswered_wait()
+                .filter(|_| !self.run.has_passed(&fatal.scope.test))
+                .cloned(),
         }
     }
 }

@@ -96,6 +96,18 @@ fn split(text: &str, matches: impl Fn(char) -> bool) -> (&str, &str) {
     (head, rest.trim_start())
 }
 
+/// To a tenth of a second, and from ten seconds on to whole ones.
+pub fn show_rounded(duration: Duration) -> String {
+    match duration.as_secs() {
+        0..10 => format!("{:.1}s", duration.as_secs_f64()),
+        _ => show(Duration::from_secs(
+            duration
+                .saturating_add(Duration::from_millis(500))
+                .as_secs(),
+        )),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -121,7 +121,9 @@ impl<'a> Causes<'a> {
                 self.past.last().and_then(HistoryEvent::call) == Some(*call)
                     && explanation.is_some_and(|it| it.cause == explain::Cause::StaleRead)
             }
-            HistoryEvent::OtherRequest { .. } => false,
+            HistoryEvent::OtherRequest { .. }
+            | HistoryEvent::Waited { .. }
+            | HistoryEvent::RunEnded { .. } => false,
             _ if seen.call().is_some_and(|call| !self.has_effect(call)) => false,
             _ => of_key && self.regions_of(seen).any(|it| concerned.contains(&it)),
         }

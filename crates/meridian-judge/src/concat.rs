@@ -97,6 +97,10 @@ impl Shift {
                 renumber(from);
                 renumber(to);
             }
+            HistoryEvent::Waited { wait, .. } => {
+                wait.began_ms += self.ms;
+                wait.ended_ms += self.ms;
+            }
             HistoryEvent::Healed { due, .. } => {
                 let before = std::mem::replace(due, vec![0; self.regions]);
                 for (place, facts) in self.places.iter().zip(before) {
@@ -109,6 +113,7 @@ impl Shift {
             }
             | HistoryEvent::FaultEnded { .. }
             | HistoryEvent::RegionAdded { .. }
+            | HistoryEvent::RunEnded { .. }
             | HistoryEvent::Reset { .. }
             | HistoryEvent::Restored { .. } => {}
         }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::call::{Invoked, Returned};
 use crate::key_snapshot::KeySnapshot;
 pub use crate::manner::Manner;
+use crate::wait::Wait;
 
 /// One thing that was seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +67,17 @@ pub enum HistoryEvent {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         code: Option<String>,
         outcome: Box<RequestOutcome>,
+    },
+    /// A wait is over. That is known only later than its end.
+    Waited {
+        /// Milliseconds since the history began.
+        at_ms: i64,
+        wait: Box<Wait>,
+    },
+    /// The command or the scenario has ended. What follows is Meridian's own check.
+    RunEnded {
+        /// Milliseconds since the history began.
+        at_ms: i64,
     },
     /// A region has agreed on the change that a call asked for.
     Applied {
@@ -231,6 +243,8 @@ impl HistoryEvent {
             | HistoryEvent::FaultBegan { at_ms, .. }
             | HistoryEvent::FaultEnded { at_ms, .. }
             | HistoryEvent::RegionAdded { at_ms, .. }
+            | HistoryEvent::Waited { at_ms, .. }
+            | HistoryEvent::RunEnded { at_ms }
             | HistoryEvent::Reset { at_ms }
             | HistoryEvent::Restored { at_ms, .. } => Some(*at_ms),
             HistoryEvent::Restarted { .. } => None,
@@ -255,6 +269,8 @@ impl HistoryEvent {
             | HistoryEvent::FaultBegan { at_ms, .. }
             | HistoryEvent::FaultEnded { at_ms, .. }
             | HistoryEvent::RegionAdded { at_ms, .. }
+            | HistoryEvent::Waited { at_ms, .. }
+            | HistoryEvent::RunEnded { at_ms }
             | HistoryEvent::Reset { at_ms }
             | HistoryEvent::Restored { at_ms, .. } => *at_ms = now_ms,
             HistoryEvent::Restarted { .. } => {}
@@ -284,6 +300,8 @@ impl HistoryEvent {
             | HistoryEvent::Applied { .. }
             | HistoryEvent::FaultEnded { .. }
             | HistoryEvent::RegionAdded { .. }
+            | HistoryEvent::Waited { .. }
+            | HistoryEvent::RunEnded { .. }
             | HistoryEvent::Reset { .. }
             | HistoryEvent::Restored { .. } => (None, None),
         };
@@ -309,6 +327,8 @@ impl HistoryEvent {
             | HistoryEvent::FaultBegan { .. }
             | HistoryEvent::FaultEnded { .. }
             | HistoryEvent::RegionAdded { .. }
+            | HistoryEvent::Waited { .. }
+            | HistoryEvent::RunEnded { .. }
             | HistoryEvent::Reset { .. }
             | HistoryEvent::Restored { .. } => None,
         }
@@ -317,6 +337,7 @@ impl HistoryEvent {
     /// The oldest version of the history format that has this event.
     pub fn format_version(&self) -> u32 {
         match self {
+            HistoryEvent::Waited { .. } | HistoryEvent::RunEnded { .. } => 6,
             HistoryEvent::Saw { key, .. } if key.rotation_ends.or(key.creating_until).is_some() => {
                 5
             }

@@ -134,7 +134,11 @@ impl Judge {
         if let Some(kept) = &mut self.kept {
             kept.push(seen.clone());
         }
-        if let HistoryEvent::Outcome { .. } | HistoryEvent::OtherRequest { .. } = seen {
+        if let HistoryEvent::Outcome { .. }
+        | HistoryEvent::OtherRequest { .. }
+        | HistoryEvent::Waited { .. }
+        | HistoryEvent::RunEnded { .. } = seen
+        {
             // No guarantee depends on them.
             return;
         }

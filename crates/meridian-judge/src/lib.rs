@@ -18,6 +18,7 @@ pub mod manner;
 pub mod narration;
 pub mod record;
 pub mod verdict;
+pub mod wait;
 
 mod acknowledged;
 mod ambiguous_replica;

@@ -102,6 +102,8 @@ impl<'a> Narration<'a> {
                     outcome.faults.join(", ")
                 ),
             },
+            HistoryEvent::Waited { wait, .. } => format!("a wait with {} ends", wait.operation),
+            HistoryEvent::RunEnded { .. } => "the run ends".to_owned(),
             HistoryEvent::OtherRequest { operation, .. } => format!("{operation} ends"),
             HistoryEvent::RegionAdded { name, .. } => format!("{name} starts"),
             HistoryEvent::Reset { .. } => "the cluster is reset".into(),

@@ -2,7 +2,8 @@
 //! regions at the start. A durable format: golden bytes are under test.
 //!
 //! Version 3 adds the lines `region_added`, `reset` and `restored`, and version 4 `outcome` and
-//! `other_request`. Version 5 adds when a rotation or the creation of a replica ends.
+//! `other_request`. Version 5 adds when a rotation or the creation of a replica ends, and version 6
+//! `waited` and `run_ended`.
 //! A history is written as the oldest version that has all its lines.
 
 use std::io::{self, BufRead};
@@ -46,7 +47,7 @@ pub enum HistoryError {
     #[error("not a history file: the first line is not a history header")]
     NoHeader,
     /// Written by a later release.
-    #[error("unsupported history version {0}; this release reads versions 1, 3, 4 and 5")]
+    #[error("unsupported history version {0}; this release reads versions 1, 3, 4, 5 and 6")]
     Version(u32),
     /// The header has a member of the wrong kind.
     #[error("in the first line of the history, {0}")]
@@ -174,11 +175,11 @@ fn read_header(line: &[u8]) -> Result<Header, HistoryError> {
         return Err(HistoryError::NoHeader);
     }
     let no_version =
-        HistoryError::Header("`version` must be the number 1, 3, 4 or 5, without quotes");
+        HistoryError::Header("`version` must be the number 1, 3, 4, 5 or 6, without quotes");
     let no_regions = HistoryError::Header("`regions` must be a list of names such as eu-west-1");
     let version = value["version"].as_u64().ok_or(no_version)?;
     match u32::try_from(version).unwrap_or(u32::MAX) {
-        VERSION | 3..=5 => serde_json::from_value(value).map_err(|_| no_regions),
+        VERSION | 3..=6 => serde_json::from_value(value).map_err(|_| no_regions),
         other => Err(HistoryError::Version(other)),
     }
 }

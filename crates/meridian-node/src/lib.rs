@@ -67,6 +67,7 @@ pub use recorder::reading::read_history;
 pub use requests::listener::RequestListener;
 pub use routing::interception::{
     AfterCall, ArrivingCall, BeforeCall, CallDetails, CallOutcome, Interception, OnMessage,
+    StreamListener,
 };
 pub use secrets::key_files::{
     create_certificates, create_secrets, refuse_public, renew_certificates,

@@ -26,6 +26,7 @@ mod proposals;
 pub mod reading;
 pub mod request_facts;
 mod resets;
+mod waits;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -76,6 +77,8 @@ struct State {
     known_ciphertexts: KnownCiphertexts,
     /// The faults that the history has as active, by their IDs.
     faults: BTreeMap<String, Fault>,
+    /// Set during a run of the harness.
+    waits: Option<waits::Waits>,
 }
 
 impl Recorder {
@@ -144,6 +147,7 @@ impl Recorder {
             proposals: Proposals::default(),
             known_ciphertexts: KnownCiphertexts::default(),
             faults: BTreeMap::new(),
+            waits: None,
         };
         Recorder {
             regions: RwLock::new(regions.to_vec()),
@@ -274,6 +278,9 @@ impl Recorder {
         }
         for seen in HistoryEvent::of_commit(at_ms, region, before, after) {
             state.journal.write(&seen);
+            if let (HistoryEvent::Saw { key, .. }, Some(mut waits)) = (&seen, state.wait_log()) {
+                waits.refresh_streams(|it| it.key == Some(key.key));
+            }
         }
         drop(state);
         self.committed.send_replace(());

@@ -14,3 +14,10 @@ pub struct FaultKind {
     /// Only a simulated cluster can do it.
     pub simulated: bool,
 }
+
+impl FaultKind {
+    /// Whether it affects only streams, which the simulator's clients do not open.
+    pub fn is_on_streams(&self) -> bool {
+        matches!(self.effect, "break_stream" | "stall_stream")
+    }
+}

@@ -47,3 +47,19 @@ pub mod node {
 /// The compiled schema with its imports, as clients see it, for gRPC reflection and for tests
 /// that compare it with other models.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
+
+macro_rules! sources {
+    ($($name:literal),*) => {
+        [$(($name, include_str!(concat!("../../../proto/meridian/v1/", $name)))),*]
+    };
+}
+
+/// The name and the text of each file of `meridian.v1`.
+pub const SOURCES: [(&str, &str); 6] = sources!(
+    "audit.proto",
+    "chaos.proto",
+    "control.proto",
+    "kms.proto",
+    "options.proto",
+    "values.proto"
+);

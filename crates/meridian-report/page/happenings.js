@@ -27,7 +27,7 @@ const WORDS = {
   "ReplicaReady": ({ region, key }) => `${region} finished creating its replica of ${key}`,
   "BecamePrimary": ({ region, key }) => `${region} became the primary region of ${key}`,
   "MaterialReady": ({ region, key, material }) =>
-    `${region} confirmed that every region has ${material} of ${key}`,
+    `${region} received every region's acknowledgement of ${material} of ${key}`,
   "AutomaticRotation": ({ region, key }) => `${region} started an automatic rotation of ${key}`,
   "MaterialCurrent": ({ region, key, material }) => `${region} switched ${key} to ${material}`,
   "MaterialExpired": ({ region, key, material }) => `${material} of ${key} expired in ${region}`,

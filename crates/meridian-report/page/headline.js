@@ -48,6 +48,9 @@ function details(report, go) {
   const requests = () => causes(application.causes);
   return [
     service ? serviceSection(service, [failures, gapList(gaps)], report.events) : failures,
+    report.unresolved_waits.map(({ lines: [wait, ...rest] }) =>
+      why(element("strong", {}, `It ${wait}.`), ` ${rest.join(" ")}`),
+    ),
     application && !service && element("p", {}, answered(application)),
     !service && gapList(gaps),
     warnings.slice(gaps.length).map((it) => why(element("strong", {}, "Warning: "), inline(it))),
@@ -96,8 +99,8 @@ export function headline(report, go, trouble) {
   );
 }
 
-function answered({ answered, requests, refusals }) {
-  if (!requests) return "It sent no KMS requests.";
+function answered({ answered, requests, refusals, waits }) {
+  if (!requests) return waits.length ? "It only watched keys." : "It sent no KMS requests.";
   const late = refusals.filter((it) => it.answered_after_ms !== null).length;
   const retried = late ? `, ${grouped(late)} of them after a retry` : "";
   return `${grouped(answered)} of ${count(requests, "request")} succeeded${retried}.`;

@@ -92,16 +92,28 @@ export function sections(report) {
   ];
 }
 
+/** Meridian ends all faults after the command, which must not change the final state. */
+function untilEndOfCommand(events, endMs) {
+  return events.flatMap((event) => {
+    if (event.type === "fault_ended" && event.at_ms >= endMs) return { ...event, at_ms: endMs + 1 };
+    return event.at_ms <= endMs ? event : [];
+  });
+}
+
 /** What the events of a run say, with its calls. */
-function clusterOf({ regions, events, application, clients, length_ms, key_names }) {
+function clusterOf({ regions, events, application, clients, length_ms, key_names, violation }) {
   const cluster = nothing(regions);
-  for (const event of events) learn(cluster, event);
+  const endMs = (violation ? null : application?.ended_ms) ?? Infinity;
+  for (const event of untilEndOfCommand(events, endMs)) learn(cluster, event);
   for (const life of cluster.keys.values()) life.scenarioName = key_names?.[keyName(life.key)];
   cluster.toMs = length_ms;
   const { calls, refusals } = application ?? clients;
-  if (application && calls.lanes.length) {
+  if (application && (calls.lanes.length || application.waits.length)) {
+    const { waits, ended_ms } = application;
+    const firstCallMs = calls.lanes.length ? calls.from_ms : Infinity;
+    const fromMs = Math.min(firstCallMs, waits[0]?.began_ms ?? Infinity);
     // The wait for the regions to agree, after the application has ended, is not its own time.
-    Object.assign(cluster, { fromMs: calls.from_ms, toMs: calls.to_ms });
+    Object.assign(cluster, { waits, fromMs, toMs: ended_ms ?? calls.to_ms });
   }
   for (const { region, operation, buckets } of calls.lanes) {
     for (const { at_ms, ...became } of buckets) {

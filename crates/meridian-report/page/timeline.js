@@ -10,6 +10,7 @@ import { lanesOf } from "#page/lanes.js";
 import { picture } from "#page/picture.js";
 import { panned, shownTime, zoomed } from "#page/shown_time.js";
 import { axis } from "#page/time.js";
+import { waitRows } from "#page/wait_rows.js";
 import { duration, moment } from "#page/words.js";
 
 const CALLS_LEGEND = { answered: "succeeded", refused: "failed", unknown: "no response" };
@@ -66,7 +67,7 @@ export function timeline(look, { isLive, title, withoutCalls, controls }) {
       lives.push(make());
     }
     yield "picture";
-    const rows = [...faultRows(cluster, time), ...calls, ...lives];
+    const rows = [...faultRows(cluster, time), ...calls, ...waitRows(cluster, time), ...lives];
     drawn.draw(time, rows, calls.length ? "success" : "");
     const idle = isIdle ? `idle since ${moment(Math.round(time.toMs)).slice(0, 8)} · ` : "";
     update(length, idle + duration(Math.round((time.toMs - time.fromMs) / 100) * 100));

@@ -41,12 +41,16 @@ pub enum Action {
     Advance(Span),
     /// The same, but the time does not count toward the expiry of sessions.
     AdvanceKeepingSessions(Span),
+    /// Time passes for keys, faults and the timeline.
+    Skip(Span),
     /// This is expected to hold.
     Holds {
         /// What is expected.
         condition: Condition,
         /// How long the step waits for it.
         within: Span,
+        /// How long it then has to stay true.
+        lasting: Option<Span>,
     },
     /// What each region knows of a key is shown.
     Show {
@@ -141,6 +145,7 @@ impl Action {
             Action::Holds { condition, .. } => condition.regions.clone(),
             Action::Heal(_)
             | Action::Profile(_)
+            | Action::Skip(_)
             | Action::Advance(_)
             | Action::AdvanceKeepingSessions(_)
             | Action::Show { .. }
@@ -169,6 +174,12 @@ impl Action {
             Action::Profile(profile) => format!("profile {}", profile.name()),
             Action::Advance(span) => format!("advance {span}"),
             Action::AdvanceKeepingSessions(span) => format!("advance {span}, keeping sessions"),
+            Action::Skip(span) => format!("skip {span}"),
+            Action::Holds {
+                condition,
+                lasting: Some(span),
+                ..
+            } => format!("check {} for {span}", condition.words()),
             Action::Holds { condition, .. } => format!("check {}", condition.words()),
             Action::Show { key, .. } => format!("show {key}"),
             Action::Service(ServiceAction::Restart) => "restart the service".into(),

@@ -64,9 +64,10 @@ pub enum Call {
         key: String,
         /// The number of the key material. Each number stands for 32 fixed bytes.
         material: u64,
-        /// The `ImportType`.
+        /// The `ImportType`. Default, from version 6 on: `new` where the file first names this key
+        /// material, and otherwise `existing`.
         #[serde(rename = "as")]
-        import_type: ImportType,
+        import_type: Option<ImportType>,
         /// The time until the key material expires. Default: never.
         #[serde(default)]
         expires_after: Option<Span>,

@@ -20,6 +20,7 @@ pub mod action;
 pub mod answer;
 pub mod bindings;
 pub mod call;
+mod call_defaults;
 pub mod condition;
 pub mod expectation;
 pub mod failover;

@@ -53,6 +53,7 @@ impl<'a> Names<'a> {
                 }
                 Action::Heal(Heal::All) => names.heals_all = true,
                 Action::Profile(_)
+                | Action::Skip(_)
                 | Action::Advance(_)
                 | Action::AdvanceKeepingSessions(_)
                 | Action::Holds { .. }

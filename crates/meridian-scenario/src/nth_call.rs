@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use meridian_chaos::Service;
 use meridian_input::number::whole;
+use meridian_kms::RegionName;
 use meridian_kms::iam::GET_CALLER_IDENTITY;
-use meridian_kms::{RegionName, WATCH_KEY_SET};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -60,7 +60,7 @@ pub(crate) fn check_trigger(operation: &str) -> Result<(), String> {
         None => Err(format!(
             "AWS KMS has no operation {operation:?}, nor has STS or IAM"
         )),
-        Some(_) if [GET_CALLER_IDENTITY, WATCH_KEY_SET].contains(&operation) => Err(format!(
+        Some(_) if operation == GET_CALLER_IDENTITY => Err(format!(
             "{operation} cannot be a trigger; to affect it, use a fault with --operation {operation}"
         )),
         Some(_) => Ok(()),

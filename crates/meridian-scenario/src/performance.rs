@@ -16,6 +16,7 @@ use crate::step::Trigger;
 use crate::task::{Due, Task};
 use crate::view::View;
 
+mod causes;
 mod checks;
 mod endings;
 mod schedule;
@@ -51,6 +52,7 @@ pub struct Performance {
     check_all_conditions: bool,
     /// Records of what has ended, by their places, that nobody was told.
     news: Vec<usize>,
+    unexplained: Vec<causes::Failure>,
     /// Why the timeline could not begin.
     trouble: Option<String>,
     time_is_over: bool,
@@ -77,6 +79,9 @@ struct Look {
     record: usize,
     /// When it is over, whatever the regions show.
     until_ms: i64,
+    began_ms: i64,
+    /// Set once a condition is true that has to stay so.
+    true_since_ms: Option<i64>,
 }
 
 /// Whose end is awaited.
@@ -114,6 +119,7 @@ impl Performance {
             unconfirmed_keys: BTreeSet::new(),
             check_all_conditions: false,
             news: Vec::new(),
+            unexplained: Vec::new(),
             trouble: None,
             time_is_over: false,
             skipped_ms: 0,
@@ -142,7 +148,7 @@ impl Performance {
         let limit_ms = self.zero_ms.unwrap_or(start_ms) + self.scenario.time_limit.ms();
         if now_ms - self.skipped_ms >= limit_ms && !self.time_is_over {
             self.time_is_over = true;
-            self.note_unmet_conditions(view);
+            self.note_unmet_conditions(now_ms, view);
         }
         if self.is_over() {
             return Vec::new();
@@ -240,6 +246,8 @@ impl Performance {
             step: index,
             record,
             until_ms: now_ms + within_ms,
+            began_ms: now_ms,
+            true_since_ms: None,
         };
         let task = match action {
             Action::Call {
@@ -276,6 +284,7 @@ impl Performance {
                 by,
                 keep_sessions: true,
             },
+            Action::Skip(by) => Task::Skip(by),
             Action::Probe(probe) => Task::Probe(probe),
             Action::Service(action) => Task::Service(action),
             Action::AllowRotation(key) => Task::AllowRotation(key),

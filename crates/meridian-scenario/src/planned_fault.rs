@@ -3,7 +3,7 @@
 
 use meridian_chaos::{At, Effect, Part, Service};
 use meridian_kms::Operation;
-use meridian_proto::v1::{Calls, Delay, Fault, Link, Refuse, Stale};
+use meridian_proto::v1::{Calls, Delay, Fault, Link, Refuse, Stale, StreamPosition};
 
 use crate::nth_call::NthCall;
 use crate::span::Span;
@@ -74,6 +74,8 @@ pub enum FaultScope {
     AboveRate(u32),
     /// The uses of what the trigger was issued, in later calls into the application.
     LaterUses,
+    /// The trigger's stream. The test's next streams for its key wait for this long.
+    Reopened(Span),
 }
 
 /// A fault ends with its test, or at the first of these.
@@ -151,6 +153,21 @@ impl From<&TestFault> for PlannedFault {
             TestEffect::Refuse { code, attempts } => on_trigger(refuse(&code), attempts),
             TestEffect::Lose => on_trigger(Effect::Lose(()), 1),
             TestEffect::Hang => on_trigger(Effect::Hang(()), 1),
+            TestEffect::BreakStream {
+                after,
+                reopen_delay,
+            } => (
+                on_trigger(
+                    Effect::BreakStream(StreamPosition { after: Some(after) }),
+                    1,
+                )
+                .0,
+                FaultScope::Reopened(reopen_delay.unwrap_or_default()),
+            ),
+            TestEffect::StallStream { after } => on_trigger(
+                Effect::StallStream(StreamPosition { after: Some(after) }),
+                1,
+            ),
             TestEffect::Delay(by) => {
                 let by_ms = by.ms().unsigned_abs();
                 on_trigger(

@@ -17,6 +17,8 @@ pub(crate) struct StepProgress {
     pub(crate) held_ms: Option<i64>,
     /// If its condition never held: the actual values at the end, by region.
     pub(crate) actual: BTreeMap<String, String>,
+    /// Why it does not hold.
+    pub(crate) cause: Vec<String>,
 }
 
 impl StepProgress {

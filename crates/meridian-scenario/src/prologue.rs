@@ -119,7 +119,7 @@ fn import(
         call: Call::Import {
             key: key.name().to_owned(),
             material,
-            import_type,
+            import_type: Some(import_type),
             expires_after: None,
         },
     }

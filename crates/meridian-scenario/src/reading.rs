@@ -305,6 +305,9 @@ fn take_items(root: &mut Node, field: &str) -> Vec<Node> {
 /// Steps without a name are called by their numbers, and so are their faults; those
 /// without a time keep the pace. A condition on an ARN is about the region in that ARN.
 fn complete_steps(scenario: &mut Scenario) {
+    if scenario.version >= crate::scenario::VERSION_WITH_RACES {
+        crate::call_defaults::complete_calls(scenario);
+    }
     for (index, step) in scenario.timeline.iter_mut().enumerate() {
         if step.trigger == Trigger::Next {
             step.delay = Span::of_ms(step.delay.ms() + scenario.pace.ms());

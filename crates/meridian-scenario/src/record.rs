@@ -80,6 +80,9 @@ pub struct StepRecord {
     /// Of a condition that was not met: the actual values, by region.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub actual: BTreeMap<String, String>,
+    /// Of a step that failed: the error's message, its wait, and what blocked its key.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cause: Vec<String>,
     /// How many later runs of the step had the same result, and have no record of their own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeats: Option<u32>,
@@ -89,6 +92,13 @@ impl StepRecord {
     /// How many runs it stands for.
     pub fn runs(&self) -> usize {
         1 + self.repeats.unwrap_or_default() as usize
+    }
+
+    pub fn failure_with_cause(&self) -> String {
+        match self.cause.is_empty() {
+            true => self.failure(),
+            false => format!("{}. {}", self.failure(), self.cause.join(" ")),
+        }
     }
 
     /// Why it was not as expected, with the actual values.

@@ -183,7 +183,7 @@ impl Bindings {
         };
         let request = ImportKeyMaterialRequest {
             key_id: Some(self.key_id(key)?),
-            import_type: Some(import_type.name().into()),
+            import_type: import_type.map(|it| it.name().into()),
             valid_to: valid_to.map(Timestamp::to_proto),
             ..Default::default()
         };

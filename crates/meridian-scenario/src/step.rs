@@ -63,7 +63,7 @@ pub enum Trigger {
 
 /// One step of the timeline. It has at most one trigger (`at`, `every`, `when`, `after`,
 /// `after_end_of` or `before`) and exactly one action (`call`, `fault`, `heal`, `profile`,
-/// `advance`, `holds`, `show`, `probe`, `service` or `allow_rotation`), unless it only has `say`. A step without a trigger runs
+/// `advance`, `skip`, `holds`, `show`, `probe`, `service` or `allow_rotation`), unless it only has `say`. A step without a trigger runs
 /// when the previous step has finished and `pace` has passed.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -92,7 +92,8 @@ struct StepLine {
     before: Option<NthCall>,
     /// Waits this long after the trigger. Not allowed with `at` or `every`. Default: `0s`.
     delay: Option<Span>,
-    /// The region to call. Required with `call`.
+    /// The region to call. Required with `call`, except that from version 6 on `rotate` defaults to
+    /// the primary region of a key that the scenario creates.
     region: Option<String>,
     /// With `call`: the node to call, starting at 1. Default: any node.
     node: Option<u64>,
@@ -107,6 +108,7 @@ struct StepLine {
     #[schemars(schema_with = "crate::fault_schema::fault")]
     fault: Option<Value>,
     /// With `fault`: how long the fault lasts. Without it, a `heal` step must end the fault.
+    /// With `holds` (version 6): how long the condition must stay true once it is.
     #[serde(rename = "for")]
     lasting: Option<Span>,
     /// Ends the fault with this ID. `all` ends every fault, including those of the profile.
@@ -118,6 +120,9 @@ struct StepLine {
     /// With `advance`: the time does not count toward the expiry of STS sessions. Needs version 4.
     /// Default: `false`.
     keep_sessions: Option<bool>,
+    /// Lets this time pass at once, as `meridian clock skip` does. Steps and faults that fall due
+    /// meanwhile take place. It does not count toward `time_limit`. Needs version 6.
+    skip: Option<Span>,
     /// Checks that this condition is true.
     holds: Option<Condition>,
     /// Prints the state of this key in each region.
@@ -140,7 +145,7 @@ struct StepLine {
 const TRIGGERS: &str =
     "a step can have only one of `at`, `every`, `when`, `after`, `after_end_of` and `before`";
 const ACTIONS: &str = "a step needs exactly one of `call`, `fault`, `heal`, `profile`, \
-                       `advance`, `holds`, `show` and `probe`, or `service` or `allow_rotation`";
+                       `advance`, `holds`, `show` and `probe`, or `service`, `allow_rotation` or `skip`";
 
 impl TryFrom<StepLine> for Step {
     type Error = String;
@@ -225,12 +230,14 @@ impl StepLine {
                 }),
             self.holds.take().map(|condition| Action::Holds {
                 condition,
+                lasting: self.lasting.take(),
                 within: self.within.take().unwrap_or_default(),
             }),
             self.show.take().map(|key| Action::Show {
                 key,
                 text: self.text.take(),
             }),
+            self.skip.take().map(Action::Skip),
             self.probed()?,
             self.service.take().map(Action::Service),
             self.allow_rotation.take().map(Action::AllowRotation),
@@ -245,7 +252,11 @@ impl StepLine {
         let Some(call) = self.call.take() else {
             return Ok(None);
         };
-        let region = self.region.take();
+        // `call_defaults.rs` completes an empty region.
+        let region = self
+            .region
+            .take()
+            .or_else(|| matches!(call, Call::Rotate { .. }).then(String::new));
         Ok(Some(Action::Call {
             region: region.ok_or("`call` requires `region`")?,
             node: self.node.take(),
@@ -299,7 +310,7 @@ impl StepLine {
                 self.within.is_some(),
                 "`within` requires `holds` or `probe`",
             ),
-            (self.lasting.is_some(), "`for` requires `fault`"),
+            (self.lasting.is_some(), "`for` requires `fault` or `holds`"),
             (
                 self.keep_sessions.is_some(),
                 "`keep_sessions` requires `advance`",

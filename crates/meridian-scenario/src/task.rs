@@ -42,6 +42,8 @@ pub enum Task {
         /// The time does not count toward the expiry of sessions.
         keep_sessions: bool,
     },
+    /// Lets time pass at once. It does not count toward the time limit.
+    Skip(Span),
     /// Asks the user's own application; ends with [`crate::Ending::Probed`], or with
     /// [`crate::Ending::NotRun`] where there is none.
     Probe(ExpectedProbe),

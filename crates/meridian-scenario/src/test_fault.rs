@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use meridian_chaos::Part;
+use meridian_kms::WATCH_KEY_SET;
 use meridian_proto::{proto_json, v1};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
@@ -30,7 +31,7 @@ pub struct TestFault {
     pub function: Option<String>,
     /// The region of the call.
     pub region: String,
-    /// The KMS, STS or IAM operation of the call. `stale` and `other_client` need one of KMS.
+    /// The KMS, STS or IAM operation of the call, or WatchKeySet. `stale` and `other_client` need one of KMS.
     pub operation: String,
     /// Which of the matching calls triggers the fault, starting at 1. Retries are not counted.
     #[serde(default = "first")]
@@ -184,6 +185,18 @@ pub enum TestEffect {
     /// The test's later requests see what this call changes as it was before. Only a request whose answer
     /// depends on the call is affected, and counts for `skip` and `until`. Needs version 6.
     Hide(Hide),
+    /// Ends this WatchKeySet stream with UNAVAILABLE. Needs version 6.
+    BreakStream {
+        /// The number of messages that it delivers first.
+        after: u64,
+        /// The next stream for the key takes this long to open, so it can miss a state. Default: `0s`.
+        reopen_delay: Option<Span>,
+    },
+    /// Leaves this WatchKeySet stream open and silent. Needs version 6.
+    StallStream {
+        /// The number of messages that it delivers first.
+        after: u64,
+    },
 }
 
 /// The requests that miss a write.
@@ -326,7 +339,9 @@ impl TestFault {
 
     /// The first version of scenarios that can have it.
     pub fn version(&self) -> u32 {
-        if let TestEffect::Hide(_) = self.effect {
+        let is_on_stream =
+            self.operation == WATCH_KEY_SET && !matches!(self.effect, TestEffect::Fault(_));
+        if is_on_stream || matches!(self.effect, TestEffect::Hide(_)) {
             return VERSION_WITH_RACES;
         }
         let mut items = self
@@ -379,6 +394,8 @@ impl TestFault {
             | TestEffect::Quota
             | TestEffect::Expire => name_of(&self.effect),
             TestEffect::Hide(it) => format!("hide from {}", it.from.as_deref().unwrap_or("reads")),
+            TestEffect::BreakStream { after, .. } => format!("break_stream after {after}"),
+            TestEffect::StallStream { after } => format!("stall_stream after {after}"),
             TestEffect::Hold(region) => format!("hold {region}"),
             TestEffect::Operator(action) => name_of(action),
             TestEffect::Idle(span) => format!("idle {span}"),

@@ -71,6 +71,13 @@ impl ViewTracker {
         self.spellings.values().flatten()
     }
 
+    /// The key that a name, alias, ID or ARN means in some region.
+    pub fn key(&self, text: &str, bindings: &Bindings) -> Option<KeyRef> {
+        self.regions
+            .values()
+            .find_map(|it| it.resolve(text, bindings))
+    }
+
     pub fn view(&self) -> &View {
         &self.view
     }
@@ -131,10 +138,7 @@ impl ViewTracker {
 
     fn update_key(&mut self, text: &str, bindings: &mut Bindings) {
         // A replica is the same key, even if its region does not have the alias.
-        let anywhere = self
-            .regions
-            .values()
-            .find_map(|it| it.resolve(text, bindings));
+        let anywhere = self.key(text, bindings);
         let mut by_region = BTreeMap::new();
         for (name, region) in &self.regions {
             let here = region.resolve(text, bindings);

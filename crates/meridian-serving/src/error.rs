@@ -38,6 +38,8 @@ pub enum CallError {
     Injected { code: &'static str, status: u16 },
     /// The connection is closed without an answer, on purpose; unknown.
     Reset,
+    /// The client's own gRPC deadline has expired; unknown.
+    DeadlineExceeded,
     /// A bug or a broken disk; unknown.
     Internal(String),
 }
@@ -48,7 +50,7 @@ impl CallError {
         match self {
             CallError::Kms(_) | CallError::NoLeader | CallError::Injected { .. } => true,
             CallError::Timeout { definite } | CallError::Unavailable { definite, .. } => *definite,
-            CallError::Reset | CallError::Internal(_) => false,
+            CallError::Reset | CallError::DeadlineExceeded | CallError::Internal(_) => false,
         }
     }
 
@@ -73,6 +75,7 @@ impl CallError {
             CallError::NoLeader | CallError::Unavailable { .. } => "ServiceUnavailable",
             CallError::Timeout { .. } => "DependencyTimeoutException",
             CallError::Injected { code, .. } => code,
+            CallError::DeadlineExceeded => "DeadlineExceeded",
             CallError::Reset => "ConnectionReset",
             CallError::Internal(_) => "KMSInternalException",
         }
@@ -130,6 +133,7 @@ impl CallError {
             CallError::Injected { code, .. } => {
                 AuthenticationError::find(code).map_or(REFUSED_BY_FAULT, |it| it.message)
             }
+            CallError::DeadlineExceeded => "Deadline Exceeded",
             CallError::Reset => "The connection was reset. The request may have taken effect.",
             CallError::Unavailable { message, .. } | CallError::Internal(message) => message,
         }))

@@ -100,7 +100,10 @@ impl Coverage {
 
     /// Each kind of fault: how often it began, and how often it struck.
     pub fn faults(&self) -> impl Iterator<Item = (&'static str, u64, u64)> {
-        let kinds = FaultKind::ALL.iter().enumerate();
+        let kinds = FaultKind::ALL
+            .iter()
+            .enumerate()
+            .filter(|it| !it.1.is_on_streams());
         kinds.map(|(number, kind)| (kind.name, self.began[number], self.struck[number]))
     }
 
@@ -113,8 +116,11 @@ impl Coverage {
     /// How often an operation began while a kind of fault was active, by kind.
     pub fn under(&self, operation: Operation) -> BTreeMap<&'static str, u64> {
         let under = self.under.get(&operation).copied().unwrap_or_default();
-        let names = FaultKind::ALL.iter().map(|kind| kind.name);
-        names.zip(under.0).collect()
+        let kinds = FaultKind::ALL
+            .iter()
+            .zip(under.0)
+            .filter(|it| !it.0.is_on_streams());
+        kinds.map(|(kind, count)| (kind.name, count)).collect()
     }
 
     /// Adds what another run went through.

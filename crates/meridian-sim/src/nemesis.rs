@@ -55,7 +55,7 @@ fn weight(kind: &FaultKind) -> u64 {
         "node pause" | "region change_leader" => 6,
         // Drawn by itself: most promises to clients end there.
         "region put_back" => 0,
-        name if ADDED_KINDS.contains(&name) => 0,
+        name if ADDED_KINDS.contains(&name) || kind.is_on_streams() => 0,
         // Whatever strikes all nodes of a region ends most of what happens there.
         _ if kind.place == "region" && !kind.one_by_one && !kind.simulated => 1,
         _ => 4,
@@ -282,6 +282,8 @@ fn effect(dice: &mut Dice, effect: Effect) -> Effect {
         | Effect::StopClock(())
         | Effect::Reset(())
         | Effect::Hang(())
+        | Effect::BreakStream(_)
+        | Effect::StallStream(_)
         | Effect::ShortPages(())
         | Effect::Disconnect(())
         | Effect::HoldMaterial(())

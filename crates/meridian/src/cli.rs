@@ -4,8 +4,8 @@ use clap::{Parser, Subcommand};
 
 use crate::args::OutputFormat;
 use crate::commands::{
-    chaos, clock, completions, demo, down, env, health, hunt, key, logs, member, node, replay,
-    reset, run, scenario, secrets, seed, simulate, snapshot, status, test, up, verdict,
+    chaos, clock, completions, demo, down, env, health, hunt, key, logs, member, node, proto,
+    replay, reset, run, scenario, secrets, seed, simulate, snapshot, status, test, up, verdict,
 };
 
 #[derive(Parser)]
@@ -26,7 +26,7 @@ pub enum Command {
     ///
     /// The cluster runs in one process and serves the AWS KMS API for all regions at one endpoint.
     /// Open that endpoint in a browser for the web console. The command prints the `export` lines
-    /// that point an AWS SDK or the AWS CLI at it.
+    /// that point an AWS SDK, the AWS CLI or a gRPC client at it.
     Up(up::UpArgs),
     /// Stop a cluster that `up --detach` started
     ///
@@ -51,7 +51,7 @@ pub enum Command {
     /// that ignore those variables, and blocks other AWS hosts. Exits with the exit code of the
     /// program.
     Run(run::RunArgs),
-    /// Print the `export` lines that point AWS clients at a running cluster
+    /// Print the `export` lines that point AWS and gRPC clients at a cluster
     ///
     /// Apply them with `eval "$(meridian env)"`. They use HTTP, and include test credentials unless
     /// AWS_ACCESS_KEY_ID is set.
@@ -121,6 +121,11 @@ pub enum Command {
     /// history.
     #[command(alias = "judge")]
     Verdict(verdict::VerdictArgs),
+    /// Write the .proto files for gRPC, which `up` serves at 127.0.0.1:4599
+    ///
+    /// Generate a client from them, and connect it to $MERIDIAN_GRPC_TARGET. `up` and `env` print
+    /// that variable, and `test` and `hunt` set it.
+    Proto(proto::ProtoArgs),
     /// Print a shell completion script
     Completions(completions::CompletionsArgs),
 }
@@ -147,6 +152,7 @@ impl Command {
             Self::Hunt(args) => args.output,
             Self::Env(args) if args.directory.is_some() => OutputFormat::Json,
             Self::Env(_)
+            | Self::Proto(_)
             | Self::Run(_)
             | Self::Node(_)
             | Self::Secrets(_)

@@ -13,6 +13,7 @@ pub mod key;
 pub mod logs;
 pub mod member;
 pub mod node;
+pub mod proto;
 pub mod replay;
 pub mod reset;
 pub mod run;
@@ -62,6 +63,7 @@ pub async fn run(command: Command) -> anyhow::Result<()> {
         Command::Status(args) => status::run(args).await,
         Command::Health(args) => health::run(args).await,
         Command::Completions(args) => completions::run(&args, Cli::command()),
+        Command::Proto(args) => proto::run(&args),
         Command::Clock(args) => clock::run(args).await,
         Command::Reset(args) => reset::run(args).await,
         Command::Snapshot(args) => snapshot::run(args).await,
@@ -96,6 +98,6 @@ fn first_activity(command: &Command) -> Option<&'static str> {
         | Command::Health(_)
         | Command::Clock(_)
         | Command::Demo(_) => "waiting for the cluster to respond",
-        Command::Env(_) | Command::Completions(_) => return None,
+        Command::Env(_) | Command::Proto(_) | Command::Completions(_) => return None,
     })
 }

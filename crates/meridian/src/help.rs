@@ -37,7 +37,7 @@ const GROUPS: &[Group] = &[
         "Deployment commands",
         &["node", "member", "secrets", "health"],
     ),
-    ("Other commands", &["completions", "help"]),
+    ("Other commands", &["proto", "completions", "help"]),
 ];
 
 /// Headings, each with the names of its commands.

@@ -151,7 +151,9 @@ pub fn print_step(console: Console, step: &StepRecord, steps: Steps) {
     }
     console.say(format!("  {mark} {say}"));
     print_state(console, step, 4);
-    if let Ending::Call(CallEnd::Error { message, .. }) | Ending::Failed(message) = &step.ending {
+    if let Ending::Call(CallEnd::Error { message, .. }) | Ending::Failed(message) = &step.ending
+        && !step.cause.contains(message)
+    {
         console.say(format!("    {message}"));
     }
 }
@@ -165,6 +167,7 @@ fn print_state(console: Console, step: &StepRecord, indent: usize) {
     for (region, value) in &step.actual {
         print(&format!("{region}: {value}"));
     }
+    step.cause.iter().for_each(|it| print(&terminal(it)));
     if let Some(repeats) = step.repeats {
         print(&format!(
             "{} had the same result",

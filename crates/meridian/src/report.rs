@@ -94,6 +94,11 @@ fn regions(names: &[String], set: &KeySet) -> Table {
             continue;
         };
         let sync = replication.map(|_| match Some(version(state)) == newest {
+            true if pending(state)
+                .is_some_and(|it| set.is_unacknowledged(name, &it.key_material_id)) =>
+            {
+                "import not acknowledged"
+            }
             true => "in sync",
             false => "behind",
         });
@@ -116,6 +121,9 @@ pub fn materials(names: &[String], set: &KeySet) -> Table {
             .map_or("", |material| &material.key_material_state);
         let mut row = vec![short(&id).to_owned(), state.to_owned()];
         row.extend(names.iter().map(|name| match set.at(name) {
+            Some(seen) if set.is_unacknowledged(name, &id) => {
+                format!("{}, not acknowledged", cell(seen, &id, state))
+            }
             Some(seen) => cell(seen, &id, state),
             None => "?".to_owned(),
         }));

@@ -52,7 +52,7 @@ test("a region has imported what it was missing, and the primary hears of it onc
   await page.getByRole("button", { name: `Import M2 into ${AP}` }).click();
   await page.getByRole("button", { name: `Import M2 into ${EU}` }).click();
   const sentence =
-    `${EU} has imported the new key material, but its confirmation has not reached the primary ${US} ` +
+    `${EU} has imported the new key material, but its acknowledgement has not reached the primary ${US} ` +
     "because the link between them is cut.";
   await says(page, sentence);
   await headline(`half: ${sentence}`).locator(".sign.bad").waitFor();

@@ -121,7 +121,7 @@ def test_material_that_every_region_has_is_kept_without_its_acknowledgement(keys
     with keys.cluster.fault(keys={"region": EU}, hold_material={}):
         resume = keys.interrupt(ROTATE, is_imported)
         materials = keys.materials()
-        assert "to confirm the import" in keys.execute(f"{resume} --timeout 2s", 1)
+        assert "to acknowledge the import" in keys.execute(f"{resume} --timeout 2s", 1)
         assert keys.materials() == materials
     assert "rotated:" in keys.execute(resume)
 

@@ -362,7 +362,7 @@ def test_convergence_says_what_is_left(seeded):
     with seeded.fault(link=LINK, cut={}):
         key = create_key(seeded.kms(US), MultiRegion=True)["KeyId"]
         seeded.kms(US).replicate_key(KeyId=key, ReplicaRegion=EU)
-        reason = f"{US} has changes that {EU} has not confirmed"
+        reason = f"{US} has changes that {EU} has not acknowledged"
         answer = ask(seeded, "GET", "/convergence?timeout_ms=50")
         assert answer == {"converged": False, "reason": reason}
     assert ask(seeded, "GET", "/convergence") == {"converged": True}

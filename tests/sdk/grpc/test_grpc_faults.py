@@ -217,4 +217,6 @@ def test_the_cases_have_every_effect_of_a_live_cluster(cluster):
         decode = GetMessageClass(places.containing_type).FromString
         options = {it.name: decode(it.GetOptions().SerializeToString()) for it in effects}
     live = {name for name, it in options.items() if not it.Extensions[places].simulated}
-    assert {it[0] for it in REQUEST_CASES + OTHER_CASES} == live
+    # HTTP has no streams, so test_stream_faults.py has these.
+    on_streams = {"break_stream", "stall_stream"}
+    assert {it[0] for it in REQUEST_CASES + OTHER_CASES} | on_streams == live

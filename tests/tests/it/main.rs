@@ -15,3 +15,4 @@ mod rolling;
 mod rotation;
 #[cfg(feature = "rust-sdk")]
 mod seeded;
+mod tonic_example;

@@ -4,6 +4,7 @@ use meridian_chaos::explain::{ClusterFacts, Evidence, RequestEnd, explain};
 use meridian_judge::History;
 use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::HistoryEvent;
+use meridian_judge::wait::{Wait, reads_state};
 use meridian_kms::{Reason, RegionName};
 
 use crate::application::at_risk::Holdings;
@@ -12,7 +13,7 @@ use crate::application::faults::FaultLog;
 use crate::application::habits::Usage;
 use crate::application::other_requests::OtherRequests;
 use crate::application::requests::{End, Requests};
-use crate::application::{Application, Clients, calls, habits, impact, outages};
+use crate::application::{Application, Clients, calls, habits, impact, outages, waits};
 
 /// Makes an [`Application`] of a stream of events. It keeps about 80 bytes for each request.
 #[derive(Default)]
@@ -28,6 +29,8 @@ pub struct ApplicationBuilder {
     regions: Vec<RegionName>,
     holdings: Holdings,
     faults: FaultLog,
+    waits: Vec<Wait>,
+    ended_ms: Option<i64>,
 }
 
 impl ApplicationBuilder {
@@ -69,6 +72,8 @@ impl ApplicationBuilder {
             HistoryEvent::RegionAdded { name, .. } if !self.regions.contains(name) => {
                 self.regions.push(name.clone());
             }
+            HistoryEvent::Waited { wait, .. } => self.waits.push(Wait::clone(wait)),
+            HistoryEvent::RunEnded { at_ms } => self.ended_ms = Some(*at_ms),
             HistoryEvent::Reset { .. } => self.epoch += 1,
             _ => {}
         }
@@ -133,7 +138,15 @@ impl ApplicationBuilder {
         }
         let refused = requests.iter().filter(|it| it.first.end != End::Answered);
         let (at_risk, keys_left) = self.holdings.finish(regions);
-        Application {
+        let last_work = requests
+            .iter()
+            .rfind(|it| it.answered_ms().is_some() && !reads_state(it.target.operation));
+        let mut application = Application {
+            waits: waits::summaries(
+                self.waits,
+                last_work.map_or(i64::MIN, |it| it.first.began_ms),
+            ),
+            ended_ms: self.ended_ms,
             requests: operations.iter().map(|it| it.requests).sum(),
             answered: operations.iter().map(|it| it.answered).sum(),
             operations,
@@ -144,7 +157,9 @@ impl ApplicationBuilder {
             at_risk,
             habits: habits::habits(regions, requests, &self.usage),
             keys_left,
-        }
+        };
+        application.remove_advice_for_polls();
+        application
     }
 
     fn after(mut self, history: &History) -> ApplicationBuilder {

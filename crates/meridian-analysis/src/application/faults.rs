@@ -32,6 +32,7 @@ pub(super) struct LoggedFault {
     pub(super) ended_ms: Option<i64>,
     /// How often it had an effect. Only the event of its end says so.
     pub(super) effects: Option<u64>,
+    pub(super) prolonged_waits: u64,
 }
 
 /// The faults that touch one region, in the order in which they began.
@@ -69,6 +70,7 @@ impl FaultLog {
                     began_ms: *at_ms,
                     ended_ms: None,
                     effects: None,
+                    prolonged_waits: 0,
                 });
             }
             HistoryEvent::FaultEnded { at_ms, id, struck } => {
@@ -76,6 +78,11 @@ impl FaultLog {
                 if let Some(index) = self.active.remove(id) {
                     self.all[index].ended_ms = Some(*at_ms);
                     self.all[index].effects = Some(*struck);
+                }
+            }
+            HistoryEvent::Waited { wait, .. } => {
+                for index in wait.faults.iter().filter_map(|it| self.latest.get(it)) {
+                    self.all[*index].prolonged_waits += 1;
                 }
             }
             HistoryEvent::Reset { at_ms } => {

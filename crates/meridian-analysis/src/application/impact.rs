@@ -30,6 +30,8 @@ pub struct FaultImpact {
     pub affected_requests: u64,
     /// The same, counting each retry.
     pub affected_attempts: u64,
+    /// The application's streams and polls that it made wait longer.
+    pub prolonged_waits: u64,
 }
 
 /// When calls began and when they ended, each in ascending order.
@@ -63,6 +65,7 @@ pub(super) fn impacts(
         began_ms: fault.began_ms,
         ended_ms: fault.ended_ms,
         effects: fault.effects.unwrap_or_default(),
+        prolonged_waits: fault.prolonged_waits,
         ..FaultImpact::default()
     };
     let mut impacts: Vec<FaultImpact> = faults.iter().map(impact).collect();

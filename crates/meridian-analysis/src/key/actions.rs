@@ -151,7 +151,10 @@ impl Rules<'_> {
                 let lacking = self.key.iter().filter(|(_, it)| !holds(it, &pending.id));
                 let lacking: Vec<&RegionName> = lacking.map(|(region, _)| region).collect();
                 match lacking.is_empty() {
-                    true => format!("{} has not received every import confirmation.", self.home),
+                    true => format!(
+                        "{} has not received every acknowledgement of the import.",
+                        self.home
+                    ),
                     false => format!("{} must import the key material first.", list(&lacking)),
                 }
             }

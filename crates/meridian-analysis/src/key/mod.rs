@@ -7,6 +7,7 @@ mod changes;
 mod differences;
 mod failover;
 mod status;
+mod wait_cause;
 mod watched;
 
 use std::collections::BTreeMap;
@@ -22,6 +23,7 @@ pub use changes::{KeyChange, changes};
 pub use differences::{Difference, differences};
 pub use failover::{KnownKey, RegionAccess, failover_risks, is_retired};
 pub use status::{KeyStatus, Level, key_status};
+pub use wait_cause::{longest_delay_ms, wait_cause};
 pub use watched::{WatchedStatus, is_restoring, snapshot, watched_status};
 
 /// One key in every region that has it.

@@ -256,7 +256,8 @@ impl Findings<'_> {
             let (what, phase) = match self.key.get(region) {
                 None if self.is_unknown(region) => continue,
                 None if primary.reported.contains_key(region) => {
-                    let start = format!("{region} has deleted its replica, but its confirmation");
+                    let start =
+                        format!("{region} has deleted its replica, but its acknowledgement");
                     let start = format!("{start} has not reached the primary {home}");
                     self.not_heard(start, (region, home), Message::Report);
                     continue;

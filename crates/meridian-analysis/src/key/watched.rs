@@ -36,14 +36,23 @@ pub fn watched_status(
         snapshot.external = is_external;
         Some((state.region.parse().ok()?, Arc::new(snapshot)))
     });
-    let known: KeyByRegion = known.collect();
+    status_of_snapshots(&known.collect(), states, regions, faults)
+}
+
+/// The same with a snapshot for each of the states.
+pub(super) fn status_of_snapshots(
+    known: &KeyByRegion,
+    states: &[&KeySetState],
+    regions: &[String],
+    faults: &[Fault],
+) -> WatchedStatus {
     let asked = regions
         .iter()
         .filter_map(|it| it.parse::<RegionName>().ok());
     let silent = asked.filter(|it| !known.contains_key(it)).collect();
-    let (status, mut observed) = status_and_blockers(&known, &silent, faults);
+    let (status, mut observed) = status_and_blockers(known, &silent, faults);
 
-    let home = primary(&known).map(|(region, _)| region.as_str());
+    let home = primary(known).map(|(region, _)| region.as_str());
     let at_primary = states.iter().find(|it| Some(it.region.as_str()) == home);
     if known.is_empty() {
         observed.extend(silent.into_iter().map(RotationBlocker::Unreachable));

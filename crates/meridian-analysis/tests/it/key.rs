@@ -70,7 +70,7 @@ fn cut() -> Value {
 #[test]
 fn an_import_that_the_primary_has_not_heard_of_is_explained_by_its_fault() {
     let key = key(&second(PENDING, true), &second(PENDING, true));
-    let start = "eu-west-1 has imported the new key material, but its confirmation has not reached the primary us-east-1";
+    let start = "eu-west-1 has imported the new key material, but its acknowledgement has not reached the primary us-east-1";
     let slow = json!({"link": {"from": EU, "to": US}, "delay": {"by_ms": 5}});
     let hold = |key: &str| json!({"keys": {"region": EU, "key_id": key}, "hold_material": {}});
     for (faults, level, end) in [
@@ -172,7 +172,7 @@ fn new_material_is_ready_only_if_a_rotation_would_complete() {
 fn a_silent_region_is_told_from_one_that_has_deleted_its_replica() {
     let mut key = key(&second(PENDING, true), &json!({}));
     key.remove(EU);
-    let deleted = "eu-west-1 has deleted its replica, but its confirmation has not reached the primary us-east-1";
+    let deleted = "eu-west-1 has deleted its replica, but its acknowledgement has not reached the primary us-east-1";
     assert!(status(&key, &[cut()]).1.starts_with(deleted));
     let status = key_status(&key, &[EU.parse().unwrap()].into(), &[]);
     assert_eq!(
@@ -226,7 +226,7 @@ fn actions_follow_the_state_table_and_the_rules_of_rotation() {
         (&pending, &lacks, "import_missing", Some(EU), "yes"),
         (&pending, &usual, "import_missing", Some(EU), "The ID of this key material has not replicated to eu-west-1 yet."),
         (&pending, &lacks, "rotate", Some(US), "eu-west-1 must import the key material first."),
-        (&pending, &pending, "rotate", Some(US), "us-east-1 has not received every import confirmation."),
+        (&pending, &pending, "rotate", Some(US), "us-east-1 has not received every acknowledgement of the import."),
         (&second("PENDING_ROTATION", true), &pending, "rotate", Some(US), "yes"),
         (&json!({"external": false, "on_demand_rotations": 24}), &usual, "rotate", Some(US), "yes"),
         (&json!({"on_demand_rotations": 25}), &usual, "rotate", Some(US), "AWS allows only 25 on-demand rotations."),

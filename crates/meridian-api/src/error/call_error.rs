@@ -39,7 +39,9 @@ pub fn http_status(error: &CallError) -> StatusCode {
             | ErrorCode::KeyUnavailableException => StatusCode::INTERNAL_SERVER_ERROR,
             _ => StatusCode::BAD_REQUEST,
         },
-        CallError::Timeout { .. } | CallError::Internal(_) => StatusCode::INTERNAL_SERVER_ERROR,
+        CallError::Timeout { .. } | CallError::DeadlineExceeded | CallError::Internal(_) => {
+            StatusCode::INTERNAL_SERVER_ERROR
+        }
         CallError::NoLeader | CallError::Unavailable { .. } | CallError::Reset => {
             StatusCode::SERVICE_UNAVAILABLE
         }
@@ -54,7 +56,7 @@ fn grpc_code(error: &CallError) -> Code {
     match error {
         CallError::Kms(error) => kms_grpc_code(error.code),
         CallError::NoLeader | CallError::Unavailable { .. } | CallError::Reset => Code::Unavailable,
-        CallError::Timeout { .. } => Code::DeadlineExceeded,
+        CallError::Timeout { .. } | CallError::DeadlineExceeded => Code::DeadlineExceeded,
         CallError::Internal(_) => Code::Internal,
         CallError::Injected { status, code } => match status {
             401 => Code::Unauthenticated,
@@ -132,6 +134,10 @@ fn kms_grpc_code(code: ErrorCode) -> Code {
 /// The gRPC error. Without a text it has its code as the status message.
 pub(crate) fn grpc_status(error: &CallError) -> Status {
     let message = error.message().unwrap_or(Cow::Borrowed(error.code()));
+    if *error == CallError::DeadlineExceeded {
+        // A client's own timer gives no code of AWS either.
+        return Status::deadline_exceeded(message);
+    }
     status(
         grpc_code(error),
         error.code(),

@@ -7,8 +7,10 @@ use meridian_kms::shortened;
 /// The same as for the errors of KMS itself.
 const HTTP_MESSAGE_BYTES_MAX: usize = 160 << 10;
 
-/// Clients accept 8 KiB of metadata, and the message is in it twice: percent-encoded and in base64.
 const GRPC_MESSAGE_BYTES_MAX: usize = 1536;
+
+/// nginx accepts 4 KiB of headers, and the message is in them twice: percent-encoded and in base64.
+const GRPC_ENCODED_BYTES_MAX: usize = 3700;
 
 /// The message, within the limit for HTTP and the audit log.
 pub(crate) fn http_message(message: &str) -> Cow<'_, str> {
@@ -20,5 +22,19 @@ pub(crate) fn http_message(message: &str) -> Cow<'_, str> {
 
 /// The message, within the limit for gRPC.
 pub fn grpc_message(message: &str) -> String {
-    shortened(message.to_owned(), GRPC_MESSAGE_BYTES_MAX)
+    let mut message = shortened(message.to_owned(), GRPC_MESSAGE_BYTES_MAX);
+    while encoded_size(&message) > GRPC_ENCODED_BYTES_MAX {
+        let bytes = message.len() * 7 / 8;
+        message = shortened(message, bytes);
+    }
+    message
+}
+
+/// HPACK needs up to three bytes even for punctuation that is not percent-encoded.
+fn encoded_size(message: &str) -> usize {
+    let escaped = message
+        .bytes()
+        .filter(|it| !it.is_ascii_alphanumeric())
+        .count();
+    message.len() + 2 * escaped + message.len().div_ceil(3) * 4
 }

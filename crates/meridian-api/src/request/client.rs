@@ -21,6 +21,7 @@ pub(crate) fn client_info(headers: &HeaderMap, extensions: &Extensions) -> Clien
         port: address.map(|it| it.0.port()),
         user_agent: text(USER_AGENT),
         referer: text(REFERER),
+        timeout_ms: None,
         signed_region: None,
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod body;
 pub(crate) mod client;
 pub(crate) mod connection_closer;
+pub(crate) mod grpc_timeout;
 pub(crate) mod header;
 pub(crate) mod lookup;
 pub(crate) mod protocol;

@@ -12,6 +12,8 @@ pub(crate) const KEY_MANAGEMENT: &str = "/meridian.v1.KeyManagement/";
 /// The start of the paths of the gRPC service that streams a key's state.
 pub(crate) const KEY_SETS: &str = "/meridian.v1.KeySets/";
 
+const GRPC_PACKAGES: [&str; 3] = ["/meridian.v1.", "/grpc.health.v1.", "/grpc.reflection.v1"];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Protocol {
     AwsJson,
@@ -24,7 +26,12 @@ impl Protocol {
     pub(crate) fn of<B>(request: &Request<B>) -> Option<Protocol> {
         let (uri, headers) = (request.uri(), request.headers());
         if uri.path() != "/" {
-            return is_key_service(uri.path()).then_some(Protocol::Grpc);
+            let path = uri.path();
+            // The API also rejects the content type for the other services, so that it is logged.
+            let is_other_service = || GRPC_PACKAGES.iter().any(|it| path.starts_with(it));
+            let is_for_api =
+                is_key_service(path) || is_other_service() && has_foreign_content_type(headers);
+            return is_for_api.then_some(Protocol::Grpc);
         }
         let has_action = || {
             let has = |query: &str| query.split('&').any(|it| it.starts_with("Action="));
@@ -66,6 +73,11 @@ pub(crate) fn is_form(headers: &HeaderMap) -> bool {
 /// Whether a request is gRPC or gRPC-web.
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     has_content_type(headers, "application/grpc")
+}
+
+/// Whether a request says that it is something other than gRPC.
+pub(crate) fn has_foreign_content_type(headers: &HeaderMap) -> bool {
+    !is_grpc(headers) && headers.contains_key(CONTENT_TYPE)
 }
 
 pub(crate) fn is_grpc_web(headers: &HeaderMap) -> bool {

@@ -20,6 +20,7 @@ use tower::{BoxError, Layer as _, Service, ServiceExt as _, service_fn};
 use crate::protocol::grpc::health::HealthService;
 use crate::protocol::grpc::standard_services;
 use crate::protocol::kms_api::KmsApi;
+use crate::request::grpc_timeout;
 use crate::request::protocol::{Protocol, is_form, is_grpc_web, is_key_service};
 use crate::routing::allowed_origins::AllowedOrigin;
 use crate::routing::cors::{self, Decision};
@@ -198,7 +199,7 @@ impl Port {
         B: Body<Data = Bytes, Error: Into<BoxError> + Send> + Send + 'static,
         R: 'static,
     {
-        match deadline::timeout(request.headers()) {
+        match grpc_timeout::timeout(request.headers()) {
             None => self.dispatch(request, sent),
             Some(timeout) => deadline::enforce(timeout, self.dispatch(request, |it| it))
                 .map(sent)

@@ -82,6 +82,16 @@ pub struct ClusterFacts {
 }
 
 impl ClusterFacts {
+    /// A whole cluster at one moment, apart from any request.
+    pub fn at(now_ms: i64, faults: Faults, states: Vec<Arc<Region>>) -> ClusterFacts {
+        ClusterFacts {
+            faults: [Default::default(), (faults, now_ms)],
+            states,
+            has_all_states: true,
+            ..ClusterFacts::default()
+        }
+    }
+
     /// The faults in a region and on its links, except those on requests.
     pub(super) fn faults_in(&self, region: &str) -> Vec<&Fault> {
         self.active(|index| index.in_region(region))

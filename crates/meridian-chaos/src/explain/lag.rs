@@ -102,25 +102,38 @@ impl ClusterFacts {
         faults.extend(self.on_unconfirmed(key, primary));
         distinct(faults)
     }
-}
 
-/// The faults that were holding up a change to the key of a successful request, or had made one.
-pub(super) fn pending_changes<'a>(evidence: &Evidence<'a>) -> Vec<&'a Fault> {
-    let (cluster, region) = (evidence.cluster, evidence.region);
-    let (Some(key), Some(state)) = (&evidence.key, cluster.state(region)) else {
-        return Vec::new();
-    };
-    let mut faults = cluster.on_unconfirmed(key, region);
-    faults.extend(cluster.on_rotation(key));
-    faults.retain(|it| !it.is_on_single_nodes());
-    faults.extend(cluster.on_expiry(key, region));
-    if state
-        .key(key)
-        .is_some_and(|it| it.state(state.name()) == KeyState::Creating)
-    {
-        faults.extend(cluster.on_creation(region));
+    /// The faults that hold up a change to a key in a region, or have made one.
+    pub(super) fn on_pending_changes(&self, key: &KeyRef, region: &str) -> Vec<&Fault> {
+        let Some(state) = self.state(region) else {
+            return Vec::new();
+        };
+        let mut faults = self.on_unconfirmed(key, region);
+        faults.extend(self.on_rotation(key));
+        faults.retain(|it| !it.is_on_single_nodes());
+        faults.extend(self.on_expiry(key, region));
+        if state
+            .key(key)
+            .is_some_and(|it| it.state(state.name()) == KeyState::Creating)
+        {
+            faults.extend(self.on_creation(region));
+        }
+        faults
     }
-    faults
+
+    /// The faults that prolong a wait for a key in a region. A replica also waits for what its
+    /// primary has yet to hear.
+    pub fn prolonging_wait(&self, key: &KeyRef, region: &str) -> Vec<&Fault> {
+        let mut faults = self.on_pending_changes(key, region);
+        if let Some(shared) = self
+            .newest(key)
+            .map(|it| &it.shared)
+            .filter(|it| it.pending().is_some())
+        {
+            faults.extend(self.on_pending_changes(key, shared.primary.as_str()));
+        }
+        distinct(faults)
+    }
 }
 
 /// A response lacked a change that another region had made.

@@ -32,7 +32,11 @@ fn severity(fault: &Fault, is_write: bool) -> Option<Severity> {
         // A region that is cut off from the others keeps its own quorum.
         Action::Message(_) => fault.link().map(|_| Severity::Degraded)?,
         Action::Proposal(_) => is_write.then_some(Severity::Degraded)?,
-        Action::Request(_) | Action::Read(_) | Action::Key(_) | Action::Once => return None,
+        Action::Request(_)
+        | Action::Stream(..)
+        | Action::Read(_)
+        | Action::Key(_)
+        | Action::Once => return None,
     })
 }
 

@@ -169,7 +169,7 @@ fn ids(faults: &[&Fault]) -> Vec<String> {
 }
 
 /// A profile stands for all its faults.
-fn names(faults: &[&Fault]) -> String {
+pub fn names(faults: &[&Fault]) -> String {
     let single = faults
         .iter()
         .filter(|it| Profile::of_fault(&it.id).is_none());

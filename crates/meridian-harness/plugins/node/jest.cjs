@@ -28,6 +28,7 @@ function patchPackage(name, directory, entry) {
     wrap(api.default.prototype, "requireModule", (load, _, [, request]) => {
       const loaded = load();
       if (SDK_CLIENT.test(request)) patchClient(loaded);
+      if (request === "./client-interceptors") require("./grpc.cjs").addInterceptor(loaded);
       return loaded;
     });
   } else if (name === "jest-circus" && parentTest === undefined) {

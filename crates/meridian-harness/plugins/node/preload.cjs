@@ -15,6 +15,7 @@ const { clockDirectory, eventsFile, isVersion3, parentTest } = settings;
 
 const SDK_CLIENT =
   /\/@(smithy|aws-sdk)\/(smithy-client\/dist-cjs|core\/dist-cjs\/submodules\/client)\/index\.js$/;
+const GRPC_INTERCEPTORS = "/@grpc/grpc-js/build/src/client-interceptors.js";
 const JEST_PACKAGE =
   /^(.*\/(jest-circus|jest-runner|jest-runtime|@jest\/reporters))\/(build\/)?(index|runner)\.js$/;
 const MOCHA = /\/mocha\/lib\/mocha\.c?js$/;
@@ -39,6 +40,10 @@ function watchModules() {
     // A launcher runs a global setup itself, and jest may also run the tests.
     if (SDK_CLIENT.test(path) || path.includes("/jest-environment-")) followClock();
     if (SDK_CLIENT.test(path)) require("./sdk.cjs").patchClient(module.exports);
+    if (path.endsWith(GRPC_INTERCEPTORS)) {
+      followClock();
+      require("./grpc.cjs").addInterceptor(module.exports);
+    }
     const jest = JEST_PACKAGE.exec(path);
     if (jest) require("./jest.cjs").patchPackage(jest[2], jest[1], module);
     const isMocha = parentTest === undefined && MOCHA.test(path);

@@ -8,7 +8,7 @@ const { takeMilliseconds, takeRetryFile, writeEvent } = require("./events.cjs");
 const { onAssignment, wrap } = require("./patch.cjs");
 const { TestNode } = require("./selection.cjs");
 const { clockDirectory, eventsFile, parentTest, realSetTimeout } = require("./settings.cjs");
-const { callSites, projectFrames } = require("./stack.cjs");
+const { callSites, framesIn } = require("./stack.cjs");
 const { currentContext } = require("./test-run.cjs");
 const { hasKnownTimeouts, timeoutError, timeoutOf } = require("./timeout.cjs");
 
@@ -82,19 +82,6 @@ function recordCreators(exports) {
   // The exports of older versions are read-only.
   if (!Reflect.set(exports, "Client", recording)) {
     onAssignment(exports.Client.prototype, "middlewareStack", record);
-  }
-}
-
-/**
- * @param {Call["context"]} context
- * @returns {Call["stack"]}
- */
-function framesIn(context) {
-  try {
-    return projectFrames(context?.run.node.file, context?.callbackName);
-  } catch {
-    // The program has frozen Error, or its stack formatter has thrown.
-    return [];
   }
 }
 

@@ -93,6 +93,19 @@ function projectFrames(testFile, callbackName) {
 }
 
 /**
+ * @param {import("./test-run.cjs").Context | undefined} context
+ * @returns {Frame[]}
+ */
+function framesIn(context) {
+  try {
+    return projectFrames(context?.run.node.file, context?.callbackName);
+  } catch {
+    // The program has frozen Error, or its stack formatter has thrown.
+    return [];
+  }
+}
+
+/**
  * @param {Error} error
  * @returns {string | undefined} The file of the innermost project frame in its stack.
  */
@@ -101,4 +114,4 @@ function throwingFile(error) {
   return lines.map((it) => pathOf(LOCATION.exec(it)?.[1])).find(isProjectFile);
 }
 
-module.exports = { callSiteOf, callSites, projectFrames, throwingFile };
+module.exports = { callSiteOf, callSites, framesIn, projectFrames, throwingFile };

@@ -12,7 +12,7 @@ import meridian_returns as returns
 from meridian_failure import grpc_status
 from meridian_stack import project_stack
 
-SERVICE = b"/meridian.v1.KeyManagement/"
+SERVICES = (b"/meridian.v1.KeyManagement/", b"/meridian.v1.KeySets/")
 INVOCATION_ID = "amz-sdk-invocation-id"
 
 
@@ -30,7 +30,7 @@ def announced(metadata: Any) -> tuple[Any, ...]:
 def announcing(method: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(method)
     def call(self: Any, *arguments: Any, **options: Any) -> Any:
-        if not getattr(self, "_method", b"").startswith(SERVICE):
+        if not getattr(self, "_method", b"").startswith(SERVICES):
             return method(self, *arguments, **options)
         # The parameters are the request, the timeout and the metadata.
         if len(arguments) > 2:
@@ -51,8 +51,8 @@ def announcing(method: Callable[..., Any]) -> Callable[..., Any]:
 
 def announce_requests(channel: Any) -> None:
     """Takes the module of the blocking channel, or that of the asyncio one."""
-    for class_name in ("_UnaryUnaryMultiCallable", "UnaryUnaryMultiCallable"):
-        stub = getattr(channel, class_name, None)
+    for kind in ("_UnaryUnary", "UnaryUnary", "_UnaryStream", "UnaryStream"):
+        stub = getattr(channel, f"{kind}MultiCallable", None)
         for name in ("__call__", "with_call", "future"):
             if stub is not None and name in vars(stub):
                 setattr(stub, name, announcing(getattr(stub, name)))

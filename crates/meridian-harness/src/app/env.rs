@@ -224,7 +224,7 @@ impl AppEnv {
 }
 
 /// The `host:port` of an endpoint, which gRPC clients take instead of a URL.
-fn grpc_target(endpoint: &str) -> Option<String> {
+pub fn grpc_target(endpoint: &str) -> Option<String> {
     let uri = endpoint.parse::<http::Uri>().ok()?;
     let default_port = if uri.scheme_str() == Some("https") {
         443

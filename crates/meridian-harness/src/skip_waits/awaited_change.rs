@@ -63,7 +63,7 @@ impl AwaitedChange {
                 .cluster
                 .all_states()
                 .iter()
-                .any(|it| self.is_in_progress(it));
+                .any(|it| is_in_progress(it, self.key.as_ref()));
             let retry = clock
                 .max_step_ms()
                 .filter(|ms| is_in_progress && passed_ms + ms <= RETRY_HORIZON_MS);
@@ -72,16 +72,6 @@ impl AwaitedChange {
                 .filter(|_| is_in_progress || self.awaits_end_of_fault)
                 .or(retry)
         }
-    }
-
-    fn is_in_progress(&self, region: &Region) -> bool {
-        let Some(key) = &self.key else {
-            return !region.is_at_rest();
-        };
-        region.behind_with(key).next().is_some()
-            || region
-                .key(key)
-                .is_some_and(|it| it.creating_until.is_some() || it.shared.rotation.is_some())
     }
 
     fn look_alike(&self, one: &Region, other: &Region) -> bool {
@@ -96,4 +86,15 @@ impl AwaitedChange {
         (without_reports.role, without_reports.report) = (other.role.clone(), other.report.clone());
         one.state(&self.region) == other.state(&self.region) && Key::eq(&without_reports, other)
     }
+}
+
+/// Whether a region has a change under way: to this key, or else to any.
+pub(super) fn is_in_progress(region: &Region, key: Option<&KeyRef>) -> bool {
+    let Some(key) = key else {
+        return !region.is_at_rest();
+    };
+    region.behind_with(key).next().is_some()
+        || region
+            .key(key)
+            .is_some_and(|it| it.creating_until.is_some() || it.shared.rotation.is_some())
 }

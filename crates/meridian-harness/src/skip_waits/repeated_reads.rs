@@ -2,11 +2,9 @@
 
 use std::collections::HashMap;
 
+use meridian_judge::wait::{POLL_COUNT, reads_state};
 use meridian_kms::Operation;
-use meridian_node::{ArrivingCall, RequestRecord};
-
-/// A read is a poll from this occurrence on. Many programs read something twice for other reasons.
-const POLL_COUNT: u32 = 3;
+use meridian_node::ArrivingCall;
 
 /// A program that cycles through more reads than this is working through a list.
 const CYCLE_MAX: usize = 64;
@@ -28,18 +26,11 @@ impl Read {
         )
     }
 
-    pub fn of_record(it: &RequestRecord) -> Option<Read> {
-        Read::new(&it.operation, &format!("{:?} {:?}", it.region, it.keys))
-    }
-
     fn new(name: &str, target: &str) -> Option<Read> {
         let operation = Operation::from_name(name).filter(|it| !it.is_write())?;
         Some(Read {
             name: format!("{name} {target}"),
-            is_work: operation == Operation::GetParametersForImport
-                || !["Describe", "Get", "List"]
-                    .iter()
-                    .any(|it| name.starts_with(it)),
+            is_work: !reads_state(operation),
         })
     }
 }

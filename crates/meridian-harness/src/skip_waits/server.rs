@@ -39,6 +39,7 @@ impl ClockServer {
         tasks.spawn(async move {
             tokio::select! {
                 () = skipping.skip_for_processes(), if mode != SkipWaits::Never => {}
+                () = skipping.skip_for_streams(), if mode == SkipWaits::All => {}
                 error = accept(listener, &skipping) => tracing::warn!(%error, "waits are no longer skipped"),
             }
         });

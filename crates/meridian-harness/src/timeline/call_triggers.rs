@@ -156,6 +156,7 @@ mod tests {
                 target_region: None,
                 request_id: String::new(),
                 client_port: None,
+                timeout: None,
                 invocation: Some(invocation.into()),
             };
             let (cluster, key) = (0, None);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
+use futures::future::try_join_all;
 use meridian_chaos::{At, Effect};
 use meridian_client::Region;
 use meridian_proto::v1::Fault;
@@ -94,6 +95,16 @@ impl TaskContext {
                 let seconds = by.ms().unsigned_abs().div_ceil(1_000);
                 let mut faults = self.faults.lock().await;
                 faults.advance_clock(seconds, keep_sessions).await?;
+            }
+            Task::Skip(by) => {
+                // Steps that fall due meanwhile need the lock.
+                let clusters = self.faults.lock().await.clusters().to_vec();
+                try_join_all(
+                    clusters
+                        .iter()
+                        .map(|it| it.skip_time(by.ms().unsigned_abs())),
+                )
+                .await?;
             }
             Task::Profile(profile) => self.faults.lock().await.set_profile(profile).await?,
         }

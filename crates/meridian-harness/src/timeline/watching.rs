@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use meridian_analysis::key::wait_cause;
 use meridian_client::Region;
 use meridian_kms::RegionName;
 use meridian_scenario::key_name::KeyName;
@@ -116,7 +117,12 @@ impl KeyWatcher {
             .collect();
         let states: Vec<_> = states.iter().map(Arc::as_ref).collect();
         let changed = state.with_bindings(|it| self.tracker.update(&states, it));
-        schedule.due_after_changes(now_ms, self.tracker.view(), &changed)
+        let due = schedule.due_after_changes(now_ms, self.tracker.view(), &changed);
+        schedule.explain_failures(self.tracker.view(), &|name, region| {
+            let key = state.with_bindings(|it| self.tracker.key(name, it))?;
+            Some(wait_cause(&cluster.facts(), &key, region))
+        });
+        due
     }
 
     /// The longest time until the next call of [`KeyWatcher::due`].

@@ -11,7 +11,8 @@ use meridian_scenario::test_fault::Item;
 
 use crate::test_runner::{Outcome, TestEvent};
 use crate::trace::{
-    Attempt, AttemptEnd, Category, Client, Frame, Scope, TestOutcome, Trace, TracedRequest,
+    Attempt, AttemptEnd, Category, Client, Frame, Scope, StreamFacts, TestOutcome, Trace,
+    TracedRequest,
 };
 use crate::write_effect::ItemChange;
 
@@ -170,16 +171,45 @@ impl TraceBuilder {
         let index = known.unwrap_or_else(|| self.request_of(call));
         let invocation = call.invocation.clone();
         self.by_invocation.extend(invocation.map(|id| (id, index)));
-        self.trace.requests[index].attempts.push(Attempt {
-            request_id: call.request_id.clone(),
-            at_ms: 0,
-            skipped_ms: 0,
-            end: AttemptEnd::NoResponse,
-        });
+        self.trace.requests[index].attempts.push(new_attempt(call));
         index
     }
 
+    /// Adds a stream that no test fault can start at. Returns its index among the streams.
+    pub fn add_stream(&mut self, call: &ArrivingCall) -> usize {
+        let mut stream = self.describe(call);
+        stream.attempts.push(new_attempt(call));
+        self.trace.streams.push(stream);
+        self.trace.streams.len() - 1
+    }
+
+    pub fn test_of(&self, call: &ArrivingCall) -> Option<String> {
+        let announced = call
+            .invocation
+            .as_ref()
+            .and_then(|id| self.announced.get(id));
+        self.scope_of(announced.and_then(|it| it.test.clone())).test
+    }
+
     fn request_of(&mut self, call: &ArrivingCall) -> usize {
+        let request = self.describe(call);
+        // Without an AWS SDK, the application may have its own retry loop: the same call again after
+        // an injected error.
+        if !request.client.is_sdk
+            && !call.is_stream()
+            && let Some(&last) = self.last_of_test.get(&request.scope.test)
+            && self.trace.requests[last].is_like(&request)
+            && self.trace.requests[last].end().is_injected()
+        {
+            return last;
+        }
+        self.last_of_test
+            .insert(request.scope.test.clone(), request.index);
+        self.trace.requests.push_mut(request).index
+    }
+
+    /// The next request, without attempts.
+    fn describe(&mut self, call: &ArrivingCall) -> TracedRequest {
         let announced = call.invocation.as_ref();
         let announced = announced.and_then(|id| self.announced.remove(id));
         let Announcement {
@@ -194,20 +224,8 @@ impl TraceBuilder {
         if scope.test.is_none() && setup.is_some() {
             (scope.phase, scope.fixture) = (Phase::Setup, setup);
         }
-        // Without an AWS SDK, the application may have its own retry loop: the same call again after
-        // an injected error.
-        if !client.is_sdk
-            && let Some(&last) = self.last_of_test.get(&scope.test)
-        {
-            let it = &self.trace.requests[last];
-            let is_same =
-                it.operation == call.operation && it.region == call.region && it.key == call.key;
-            if is_same && it.end().is_injected() {
-                return last;
-            }
-        }
         let index = self.trace.requests.len();
-        let previous = self.last_of_test.insert(scope.test.clone(), index);
+        let previous = self.last_of_test.get(&scope.test).copied();
         let mut call_path = DefaultHasher::new();
         (&stack, &call.operation, call.region.as_str()).hash(&mut call_path);
         // The test and the preceding operation stand in for unknown lines.
@@ -215,7 +233,7 @@ impl TraceBuilder {
             let previous = previous.map(|it| &self.trace.requests[it].operation);
             (&scope.test, previous).hash(&mut call_path);
         }
-        self.trace.requests.push(TracedRequest {
+        TracedRequest {
             index,
             scope,
             stack,
@@ -235,8 +253,11 @@ impl TraceBuilder {
             races: Vec::new(),
             awaited_by: Default::default(),
             missed: None,
-        });
-        index
+            stream: call.is_stream().then_some(StreamFacts {
+                has_deadline: call.timeout.is_some(),
+                messages: 0,
+            }),
+        }
     }
 
     /// A server that an earlier test started still names that test, and works for the current one.
@@ -250,6 +271,15 @@ impl TraceBuilder {
                 ..Scope::default()
             },
         }
+    }
+}
+
+fn new_attempt(call: &ArrivingCall) -> Attempt {
+    Attempt {
+        request_id: call.request_id.clone(),
+        at_ms: 0,
+        skipped_ms: 0,
+        end: AttemptEnd::NoResponse,
     }
 }
 
@@ -288,6 +318,7 @@ mod tests {
             invocation: invocation.map(Into::into),
             request_id: String::new(),
             client_port: None,
+            timeout: None,
         })
     }
 

@@ -77,10 +77,12 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
     else {
         return Vec::new();
     };
-    // No trace has the messages of a stream. And a second such operation can succeed, but do
-    // something else while the first is in progress.
-    let is_awaited = !write.awaited_by.is_empty()
-        || later().any(|it| suite.watches_keys || reported_delay(&it.operation).is_some());
+    // A stream has no races. And a second such operation can succeed, but do something else while
+    // the first is in progress.
+    let is_watched = suite.watches_key_of(write);
+    let has_dependent_request = !write.awaited_by.is_empty()
+        || later().any(|it| is_watched || reported_delay(&it.operation).is_some());
+    let is_awaited = is_watched || has_dependent_request;
     let mut races_elsewhere = call
         .first_race_of_each_region(suite)
         .filter(|it| it.request.region != write.region.as_str());
@@ -107,7 +109,7 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
             let absent = slow("absent", LAG_MS, keys(to), stretch(Phase::Creating));
             let race = races_elsewhere.find(|it| it.request.region == to.as_str());
             is_awaited
-                .then_some(creating)
+                .then_some(creating.rare_if(!has_dependent_request))
                 .into_iter()
                 .chain(race.map(|it| absent.for_race(it)))
                 .collect()
@@ -116,7 +118,10 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
             Vec::new()
         }
         (Operation::UpdatePrimaryRegion, Some(to)) => {
-            vec![slow("", LAG_MS, keys(to), stretch(Phase::Updating))]
+            vec![
+                slow("", LAG_MS, keys(to), stretch(Phase::Updating))
+                    .rare_if(!has_dependent_request),
+            ]
         }
         (Operation::RotateKeyOnDemand, _) => {
             let rotation_ms = i64::try_from(ROTATION_TAKES_MS).unwrap_or_default();
@@ -128,7 +133,7 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
             );
             let replica = facts.others.iter().find(|region| {
                 write.awaited_by.contains_key(*region)
-                    || suite.watches_keys && later().any(|it| it.region == **region)
+                    || is_watched && later().any(|it| it.region == **region)
             });
             let late_replica = replica.map(|to| {
                 let link = Link {
@@ -144,7 +149,9 @@ pub(super) fn replication_lag(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {
                     Effect::Delay(by(lag_ms)),
                 )
             });
-            std::iter::once(running).chain(late_replica).collect()
+            std::iter::once(running.rare_if(!has_dependent_request))
+                .chain(late_replica)
+                .collect()
         }
         (Operation::ImportKeyMaterial, _) if facts.primary != write.region => {
             let held = slow("", LAG_MS, keys(&write.region), Effect::HoldMaterial(()));

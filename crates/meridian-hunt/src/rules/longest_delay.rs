@@ -1,5 +1,6 @@
 //! Tries an application that has waited out a short lag against the longest one that AWS's users report.
 
+use meridian_analysis::key::longest_delay_ms;
 use meridian_chaos::Effect;
 use meridian_harness::trace::TracedRequest;
 use meridian_kms::Operation;
@@ -9,16 +10,8 @@ use meridian_scenario::{Span, TestEffect, TestFault};
 /// Polls take real time, even if the pauses between them are skipped.
 const POLLS_MAX: i64 = 6_000;
 
-/// The longest time that an operation is reported to go on after its response. The sources are in
-/// docs/concepts/staleness.md.
 pub fn reported_delay(operation: &str) -> Option<Span> {
-    let minutes = match Operation::from_name(operation)? {
-        Operation::ReplicateKey => 10,
-        Operation::RotateKeyOnDemand => 7,
-        Operation::UpdatePrimaryRegion => 1,
-        _ => return None,
-    };
-    Some(Span::of_ms(minutes * 60_000))
+    longest_delay_ms(Operation::from_name(operation)?).map(Span::of_ms)
 }
 
 pub fn is_longest_delay(fault: &TestFault) -> bool {

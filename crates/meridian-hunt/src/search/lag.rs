@@ -20,9 +20,15 @@ impl Search<'_> {
         !candidate.tested_races.is_empty()
     }
 
-    /// The application may have slept for a fixed time, or waited on a stream, which no trace has. The
+    /// The application may have slept for a fixed time, or waited on a stream. The
     /// lag is made longer, and then replaced by one stale answer without a time limit.
-    pub(super) fn retry_unnoticed_lag(&self, trial: &Trial, has_watched_keys: bool) {
+    pub(super) fn retry_unnoticed_lag(&self, trial: &Trial, evidence: &Evidence<'_>) {
+        // A stream sees lag between regions, but no stale read.
+        let has_delayed_stream =
+            evidence.kind == Kind::ReplicationLag && evidence.waits().any(|it| it.wait.is_stream());
+        if has_delayed_stream {
+            self.plan_longest_delay(trial, evidence);
+        }
         let (plan, index) = (&mut self.progress.borrow_mut().plan, trial.0[0].candidate);
         let candidate = &mut plan.candidates[index];
         if candidate.placements[0]
@@ -35,8 +41,6 @@ impl Search<'_> {
         }
         let is_follow_up = !candidate.kind.properties().follows.is_empty();
         let is_required = candidate.is_required && !is_follow_up;
-        // A stream sees lag between regions, but no stale read.
-        let has_delayed_stream = has_watched_keys && candidate.kind == Kind::ReplicationLag;
         let may_replace = !is_follow_up
             && candidate.kind != Kind::RareStaleness
             && plan.kinds.contains(&Kind::RareStaleness);
@@ -78,11 +82,18 @@ impl Search<'_> {
         if !plan.waiters.insert(plan.candidates[index].path) {
             return;
         }
-        if evidence.run.time.has_plugin && can_be_skipped(&long, &evidence.requests()) {
+        let streams = || {
+            evidence
+                .waits()
+                .filter(|it| it.wait.is_stream() && !it.wait.faults.is_empty())
+        };
+        let is_skipped = streams().any(|it| it.wait.skipped_ms > 0)
+            || can_be_skipped(&long, &evidence.requests());
+        if evidence.run.time.has_plugin && is_skipped {
             let added = plan.add_rare_follow_up(index, Kind::ReplicationLag, long);
             // The time passes for all tests of the run.
             added.placements[0].is_exclusive = true;
-        } else if under_lag > usual {
+        } else if under_lag > usual || streams().next().is_some() {
             plan.untried_waiters
                 .insert(plan.candidates[index].site.clone());
         }

@@ -166,6 +166,7 @@ impl Search<'_> {
             noticed: 0,
             race: None,
             waited: None,
+            wait: None,
         };
         let finding = Finding {
             name: "no fault at all".into(),
@@ -206,6 +207,7 @@ impl Search<'_> {
                 .collect(),
             race: problem.race.clone(),
             waited: problem.waited,
+            wait: problem.wait.clone(),
             silent: problem.is_silent,
             aliases: aliases().filter(|it| **it != id).cloned().collect(),
             request: request_words(&problem.fatal),

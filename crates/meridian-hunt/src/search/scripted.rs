@@ -213,7 +213,7 @@ fn apply(
         TestEffect::Refuse { code, .. } | TestEffect::Outage { code, .. } => {
             AttemptEnd::Refused(code.clone())
         }
-        TestEffect::Disconnect | TestEffect::Silence => {
+        TestEffect::Disconnect | TestEffect::Silence | TestEffect::BreakStream { .. } => {
             AttemptEnd::Refused("ConnectionReset".into())
         }
         TestEffect::Delay(_) if reaction == Reaction::Swallows => {

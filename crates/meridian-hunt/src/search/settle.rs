@@ -60,14 +60,13 @@ impl Search<'_> {
         verdict: &Verdict,
         was_alone: bool,
     ) {
-        let has_watched_keys = evidence.run.has_watched_keys;
         let all_began = (0..evidence.faults.len()).all(|it| evidence.trigger(it).is_some());
         match verdict {
             Verdict::TestSkipped => return self.set_state(trial, State::NotTried(SKIPPED)),
             Verdict::Outlasted => return self.skip_lasting_faults(trial),
-            Verdict::Unnoticed => return self.retry_unnoticed_lag(trial, has_watched_keys),
+            Verdict::Unnoticed => return self.retry_unnoticed_lag(trial, evidence),
             Verdict::Survived if all_began && !self.note_tested_races(trial, evidence) => {
-                return self.retry_unnoticed_lag(trial, has_watched_keys);
+                return self.retry_unnoticed_lag(trial, evidence);
             }
             Verdict::Survived => self.plan_longest_delay(trial, evidence),
             Verdict::TestTimedOut if is_longest_delay(&evidence.faults[0]) => {

@@ -106,6 +106,7 @@ fn every_kind_finds_its_mistake_and_nothing_after_the_repair() {
                 Reaction::HitsCache,
                 "stale-cache?",
             ),
+            Kind::Streams => ("a us WatchKeySet app:1", Raises, "no-reconnect?"),
             Kind::Quotas => (many_keys.as_str(), Raises, "throttling"),
             Kind::RareStaleness => (
                 "a us CreateKey app:1; a us CreateAlias app:2",

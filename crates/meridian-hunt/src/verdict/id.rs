@@ -31,6 +31,8 @@ pub(super) fn cause(
         | Rule::Throttling
         | Rule::OperatorChange
         | Rule::Expiry => (functions(trigger), vec![trigger.operation.as_str()]),
+        // The function that opens the stream has to repair these for all its callers.
+        Rule::NoReconnect | Rule::NoDeadline => (functions(fatal)[..2].to_vec(), Vec::new()),
         // These are settings of a client, which many lines share.
         Rule::NoRetries | Rule::Timeout => (
             vec![fatal.client.name.as_deref().unwrap_or(functions(fatal)[0])],

@@ -102,10 +102,18 @@ impl<'a> Evidence<'a> {
         })
     }
 
-    /// Under the longest delay: the time from the write to the last request, in whole seconds.
+    /// Under the longest delay: the time from the write to the last request, or that on a stream, in whole seconds.
     pub(super) fn waited(&self, fault: usize) -> Option<Span> {
-        let last = self.reached(fault).last()?.attempts.last()?;
-        let seconds = (last.at_ms - self.trigger_request(fault).attempts.first()?.at_ms) / 1_000;
+        let last_request_ms = self
+            .reached(fault)
+            .last()
+            .and_then(|it| Some(it.attempts.last()?.at_ms));
+        let stream = self.unanswered_wait().filter(|it| it.wait.is_stream());
+        let began_ms = self.trigger_request(fault).attempts.first()?.at_ms;
+        let seconds = stream
+            .map(|it| it.wait.duration_ms() + 500)
+            .or(last_request_ms.map(|it| it - began_ms))?
+            / 1_000;
         (is_longest_delay(&self.faults[fault]) && seconds > 0).then(|| Span::of_ms(seconds * 1_000))
     }
 }

@@ -290,3 +290,11 @@ fn the_end_of_a_wait_is_read_and_written_as_version_5() {
         assert_eq!(History::read(&text).unwrap().write(), text);
     }
 }
+
+#[test]
+fn waits_are_read_and_written_as_version_6() {
+    let golden = include_str!("../golden/history_v6.jsonl");
+    let history = History::read(golden).unwrap();
+    assert_eq!(history.write(), golden);
+    assert!(history.judge().violation.is_none());
+}

@@ -161,7 +161,7 @@ impl fmt::Display for RotationBlocker {
             Self::PrimaryMoving(to) => write!(f, "{to} is about to become the primary region."),
             Self::PrimaryMoved(to) => write!(
                 f,
-                "{to} is the new primary region, and waits for the old one to confirm that."
+                "{to} is the new primary region, and waits for the old one to acknowledge that."
             ),
             Self::Restoring(region, awaited) if awaited.is_empty() => write!(
                 f,
@@ -220,7 +220,7 @@ impl fmt::Display for RotationBlocker {
             ),
             Self::Confirmations(regions) => write!(
                 f,
-                "The primary key waits for {} to confirm the rotation.",
+                "The primary key waits for {} to acknowledge the rotation.",
                 list(regions)
             ),
             Self::InProgress => write!(f, "A rotation is in progress."),

@@ -139,7 +139,7 @@ fn awaited(key: &Key, material: &MaterialId) -> Reason {
     let text = match regions.is_empty() {
         true => format!("The primary region lacks key material {material}. Import it again."),
         false => format!(
-            "The primary region has no confirmation that key material {material} was imported \
+            "The primary region has no acknowledgement that key material {material} was imported \
              into {}.",
             regions.join(", ")
         ),

@@ -48,6 +48,9 @@ pub struct ClientInfo {
     /// Identifies the client's connection, in the process that accepted it.
     #[serde(skip)]
     pub port: Option<u16>,
+    /// The `grpc-timeout` of a stream, in that process too.
+    #[serde(skip)]
+    pub timeout_ms: Option<std::num::NonZeroU32>,
     pub user_agent: Option<Box<str>>,
     pub referer: Option<Box<str>>,
     /// Only of a call of IAM or STS, which another region may answer.

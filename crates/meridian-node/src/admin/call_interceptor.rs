@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use meridian_api::CallError;
+use meridian_chaos::explain::ClusterFacts;
 use meridian_chaos::{Effect, Fault};
 use meridian_kms::{AccountId, Caller, KeyRef, Region, RegionName, Request, Response};
 use meridian_proto::v1;
@@ -154,6 +155,28 @@ impl CallInterceptor {
         if let Some(recorder) = self.chaos.generation.get().recorder {
             recorder.fault_ended(&fault.id, calls);
         }
+    }
+
+    /// Has the history record the waits of clients, until [`CallInterceptor::end_run`].
+    pub fn begin_run(&self) {
+        if let Some(recorder) = self.chaos.generation.get().recorder {
+            recorder.begin_run(self.chaos.faults.clone());
+        }
+    }
+
+    pub fn end_run(&self) {
+        if let Some(recorder) = self.chaos.generation.get().recorder {
+            recorder.end_run();
+        }
+    }
+
+    /// The faults and the states of all regions now.
+    pub fn facts(&self) -> ClusterFacts {
+        ClusterFacts::at(
+            self.clock().now_ms(),
+            self.chaos.faults.current(),
+            self.all_states(),
+        )
     }
 
     /// The current state of a region, if one of its nodes runs.

@@ -9,7 +9,7 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use meridian_chaos::{At, Effect, Fault, Faults, Nodes, Profile, Service, with_alias_prefix};
-use meridian_kms::{RegionName, Timestamp, shortened};
+use meridian_kms::{RegionName, Timestamp};
 use meridian_proto::v1::chaos_server::Chaos;
 use meridian_proto::{Encoded, v1};
 use prost::Message as _;
@@ -39,9 +39,6 @@ const REST_TIMEOUT: Duration = Duration::from_secs(30);
 /// still be written with four digits.
 const CLOCK_MS_MAX: i64 = 253_086_767_999_999;
 
-/// Percent-encoded, a message this long still fits the 8 KiB of metadata that gRPC clients accept.
-const MESSAGE_BYTES_MAX: usize = 2 << 10;
-
 /// The administrative service of a front door.
 #[derive(Clone)]
 pub struct ChaosService {
@@ -59,7 +56,7 @@ pub struct ChaosService {
 
 /// For a message that quotes the request.
 fn invalid_argument(why: String) -> Status {
-    Status::invalid_argument(shortened(why, MESSAGE_BYTES_MAX))
+    Status::invalid_argument(meridian_api::grpc_message(&why))
 }
 
 async fn poll_while(is_pending: impl Fn() -> bool, verb: &str) {

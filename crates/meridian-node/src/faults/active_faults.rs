@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use meridian_chaos::{
     CallEffects, Condition, FactSummary, Fault, FaultError, Faults, IncomingCall, LinkEffects,
-    Odds, Queue, Staleness,
+    Odds, Queue, Staleness, StreamProgress,
 };
 use meridian_compat::fault::old_label;
 use meridian_proto::node::v1::SetFaultsRequest;
@@ -189,6 +189,24 @@ impl ActiveFaults {
         let faults = self.faults.borrow();
         let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
         faults.call_effects(call, scoped, self.clock.now_ms(), &mut LiveOdds(tally))
+    }
+
+    /// How faults end a stream now, if they do.
+    pub fn stream_effects(
+        &self,
+        call: &IncomingCall<'_>,
+        stream: &mut StreamProgress,
+        has_message: bool,
+    ) -> Option<CallEffects> {
+        let faults = self.faults.borrow();
+        let tally = self.tally.lock().unwrap_or_else(PoisonError::into_inner);
+        faults.stream_effects(
+            call,
+            stream,
+            has_message,
+            self.clock.now_ms(),
+            &mut LiveOdds(tally),
+        )
     }
 
     /// How old the view is that answers a read at a node now.

@@ -239,6 +239,7 @@ mod tests {
     fn a_forwarded_call_keeps_what_policies_know_of_its_client() {
         let region: RegionName = "us-east-1".parse().unwrap();
         let known = ClientInfo {
+            timeout_ms: None,
             address: Some([192, 0, 2, 7].into()),
             port: None,
             user_agent: Some("shop/1.0".into()),

@@ -46,6 +46,9 @@ impl Recorder {
                 state.journal.write(&began);
             }
         }
+        if let Some(mut waits) = state.wait_log().filter(|_| before != after) {
+            waits.refresh_streams(|_| true);
+        }
         after
     }
 

@@ -18,6 +18,7 @@ use crate::recorder::call_style::manner;
 use crate::recorder::known_ciphertexts::KnownCiphertext;
 use crate::recorder::part::Note;
 use crate::recorder::request_facts::{RequestFacts, ciphertext_print};
+use crate::recorder::waits::PolledRequest;
 use crate::recorder::{Recorder, State, number};
 use crate::state::raft_node::RaftNode;
 
@@ -42,6 +43,7 @@ pub struct OpenCall {
     /// Until when the oldest view that may answer was the newest is known.
     dated: bool,
     faults: watch::Receiver<Faults>,
+    polled: Option<Box<PolledRequest>>,
     ended: bool,
 }
 
@@ -90,6 +92,7 @@ impl Recorder {
         // An injected state can be of any age.
         let is_injected_stale = injection.stale.is_some() && !operation.is_write();
         let as_of_ms = if is_injected_stale { Some(0) } else { as_of_ms };
+        let polled = state.polled_request(&node.region, caller, operation, &manner);
         let invoked = Invoked {
             at_ms: now_ms,
             call,
@@ -120,6 +123,7 @@ impl Recorder {
             stale: is_injected_stale || is_stale(node),
             dated: oldest.is_some() && !is_injected_stale,
             faults,
+            polled,
             ended: false,
         }
     }
@@ -130,6 +134,9 @@ impl OpenCall {
         // A write that fails on stale data never reaches the region.
         let explanation = outcome.explanation.as_ref();
         self.refused |= explanation.is_some_and(Explanation::is_stale_answer);
+        if let Some(polled) = &mut self.polled {
+            polled.explanation = explanation.cloned();
+        }
         if !outcome.is_empty() {
             self.recorder.state().write_outcome(self.call, outcome);
         }
@@ -164,6 +171,10 @@ impl OpenCall {
             },
         };
         state.journal.write(&seen);
+        if let Some((mut polled, mut waits)) = self.polled.take().zip(state.wait_log()) {
+            polled.key = self.asked.key;
+            waits.add_request(*polled, answer.as_ref());
+        }
         state.forget(self.call, &self.request_id);
     }
 
@@ -312,6 +323,12 @@ impl Recorder {
         if state.journal.is_part() {
             return;
         }
+        let manner = manner(request, &self.fingerprints);
+        let polled = state.polled_request(region, caller, request.operation(), &manner);
+        if let Some((mut polled, mut waits)) = polled.zip(state.wait_log()) {
+            polled.explanation.clone_from(&outcome.explanation);
+            waits.add_request(*polled, Err(error));
+        }
         state.calls += 1;
         let (at_ms, call) = (state.journal.now_ms(), state.calls);
         let invoked = Invoked {
@@ -320,7 +337,7 @@ impl Recorder {
             client: state.number_of(caller),
             region: self.place(region),
             invocation: caller.invocation.clone(),
-            manner: Some(manner(request, &self.fingerprints)),
+            manner: Some(manner),
             ..Invoked::of(request, &self.regions())
         };
         state.journal.write(&HistoryEvent::Invoke(invoked));

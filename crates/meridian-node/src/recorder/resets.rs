@@ -14,6 +14,7 @@ impl Recorder {
     /// outcome. This recorder writes nothing more, whatever the stopped nodes still tell it.
     pub fn reset(&self) -> Recorder {
         let mut state = self.state();
+        let waits = state.end_waits();
         let at_ms = state.journal.now_ms();
         let mut open: Vec<u64> = state.open.values().copied().collect();
         open.sort_unstable();
@@ -28,6 +29,9 @@ impl Recorder {
         let next = Recorder::new(journal, &self.regions(), self.only.clone(), fingerprints);
         next.state().calls = state.calls;
         next.state().clients = state.clients.clone();
+        if let Some(waits) = waits {
+            next.begin_run(waits.faults);
+        }
         next
     }
 

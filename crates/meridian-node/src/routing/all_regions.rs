@@ -191,7 +191,7 @@ impl Cluster for AllRegions {
 
     fn request_arrived(&self, invocation: &str) {
         if let Some((_, on_message)) = self.before_call.get() {
-            on_message(invocation, None);
+            on_message(invocation);
         }
     }
 

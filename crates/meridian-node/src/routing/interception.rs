@@ -8,7 +8,7 @@ use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
-use meridian_kms::{Caller, KeyRef, Region, RegionName, Request, Response};
+use meridian_kms::{Caller, KeyRef, Region, RegionName, Request, Response, WATCH_KEY_SET};
 use meridian_proto::v1::WatchKeySetRequest;
 use zeroize::Zeroizing;
 
@@ -40,6 +40,8 @@ pub struct ArrivingCall {
     pub request_id: String,
     /// The client's end of the TCP connection.
     pub client_port: Option<u16>,
+    /// The `grpc-timeout` of a stream.
+    pub timeout: Option<Duration>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -56,10 +58,15 @@ pub struct CallDetails {
 const SHORT_LIFETIME: Duration = Duration::from_secs(5);
 
 impl ArrivingCall {
+    pub fn is_stream(&self) -> bool {
+        self.operation == WATCH_KEY_SET
+    }
+
     /// Whether it comes from a gRPC client that has no invocation IDs of its own.
     pub fn is_grpc(&self) -> bool {
         let id = self.invocation.as_deref();
-        id.is_some_and(|it| it.starts_with(meridian_api::GRPC_INVOCATION_PREFIX))
+        self.is_stream()
+            || id.is_some_and(|it| it.starts_with(meridian_api::GRPC_INVOCATION_PREFIX))
     }
 }
 
@@ -69,6 +76,10 @@ pub type CallOutcome = Result<Option<KeyRef>, String>;
 /// Runs before the client gets its response.
 pub type AfterCall = Box<dyn FnOnce(CallOutcome) -> BoxFuture<'static, ()> + Send>;
 
+/// Gets each message of a stream, or the code of its error, before time can jump any further. It is
+/// dropped with the stream.
+pub type StreamListener = Box<dyn FnMut(Result<(), &str>) + Send>;
+
 /// What to do with one call.
 #[derive(Default)]
 pub struct Interception {
@@ -76,6 +87,10 @@ pub struct Interception {
     /// The response says that its token or session is about to expire.
     pub expires_soon: bool,
     pub after: Option<AfterCall>,
+    /// A stream has these instead of `after`.
+    pub listeners: Vec<StreamListener>,
+    /// Ends a stream with DEADLINE_EXCEEDED.
+    pub deadline: Option<BoxFuture<'static, ()>>,
 }
 
 /// Runs before a region gets a call. There is no preview while the region is down.
@@ -83,9 +98,9 @@ pub type BeforeCall = Arc<
     dyn Fn(ArrivingCall, Option<RequestPreview>) -> BoxFuture<'static, Interception> + Send + Sync,
 >;
 
-/// Gets the invocation ID of what [`BeforeCall`] does not see: a lookup, a request that is rejected
-/// before it reaches the region, or a stream, with the number of its messages so far.
-pub type OnMessage = Arc<dyn Fn(&str, Option<u64>) + Send + Sync>;
+/// Gets the invocation ID of what [`BeforeCall`] does not see: a lookup, or a request that is
+/// rejected before it reaches the region.
+pub type OnMessage = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// A region whose calls are intercepted.
 pub struct InterceptedRegion {
@@ -99,7 +114,7 @@ pub struct InterceptedRegion {
 impl InterceptedRegion {
     fn report_unseen(&self, caller: &Caller) {
         if let Some(invocation) = &caller.invocation {
-            (self.on_message)(invocation, None);
+            (self.on_message)(invocation);
         }
     }
 
@@ -109,19 +124,27 @@ impl InterceptedRegion {
             + SHORT_LIFETIME
     }
 
-    /// Reports each message before time can jump any further. The end counts as one.
-    fn counted(&self, invocation: Arc<str>, states: KeySetStates) -> KeySetStates {
-        let (work, on_message) = (self.clock.work().clone(), self.on_message.clone());
-        let next = move |(mut states, sent): (KeySetStates, u64)| {
-            let (invocation, on_message) = (invocation.clone(), on_message.clone());
+    /// The end of the stream counts as a message.
+    fn observed(&self, states: KeySetStates, listeners: Vec<StreamListener>) -> KeySetStates {
+        let work = self.clock.work().clone();
+        let next = move |(mut states, mut listeners): (KeySetStates, Vec<StreamListener>)| {
             work.track(async move {
-                on_message(&invocation, Some(sent));
                 let state = states.next().await;
-                on_message(&invocation, Some(sent + 1));
-                Some((state?, (states, sent + 1)))
+                let error = state.as_ref().and_then(|it| it.as_ref().err());
+                listeners
+                    .iter_mut()
+                    .for_each(|it| it(error.map_or(Ok(()), |it| Err(it.code()))));
+                Some((state?, (states, listeners)))
             })
         };
-        futures::stream::unfold((states, 0), next).fuse().boxed()
+        // The first message is due, although nobody has polled for it yet.
+        let first = next((states, listeners));
+        futures::stream::unfold((Some(first), None), move |(first, rest)| {
+            let item = first.or_else(|| rest.map(&next));
+            async move { item?.await.map(|(state, rest)| (state, (None, Some(rest)))) }
+        })
+        .fuse()
+        .boxed()
     }
 
     fn preview(&self, caller: &Caller, request: AnyRequest) -> Option<RequestPreview> {
@@ -151,6 +174,10 @@ impl InterceptedRegion {
             invocation: caller.invocation.clone(),
             request_id: caller.request_id.clone(),
             client_port: caller.client.port,
+            timeout: caller
+                .client
+                .timeout_ms
+                .map(|it| Duration::from_millis(it.get().into())),
         }
     }
 }
@@ -190,6 +217,7 @@ impl Kms for InterceptedRegion {
                 injection,
                 expires_soon,
                 after,
+                ..
             } = (self.before)(arriving, preview).await;
             let account = caller.account;
             let mut answer = self
@@ -228,6 +256,7 @@ impl Kms for InterceptedRegion {
                 injection,
                 expires_soon,
                 after,
+                ..
             } = (self.before)(arriving, preview).await;
             let mut answer = self
                 .region
@@ -272,16 +301,32 @@ impl Kms for InterceptedRegion {
         request: WatchKeySetRequest,
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        let invocation = caller.invocation.as_deref().map(Arc::from);
-        let opened = self.region.watch_key_set(caller, request, outcome);
-        let Some(invocation) = invocation else {
-            return opened;
+        let arriving = ArrivingCall {
+            key: self
+                .state()
+                .and_then(|it| it.meant(&caller, request.key_id())),
+            by_alias: request.key_id().contains("alias/"),
+            ..self.arriving(&caller, WATCH_KEY_SET)
         };
-        Box::pin(async move {
+        Box::pin(self.clock.work().track(async move {
+            let Interception {
+                injection,
+                deadline,
+                mut listeners,
+                ..
+            } = if caller.is_lookup() {
+                self.report_unseen(&caller);
+                Interception::default()
+            } else {
+                (self.before)(arriving, None).await
+            };
+            let opened = self
+                .region
+                .watch_with(caller, request, injection, deadline, outcome)
+                .await;
             let states = opened
-                .await
-                .inspect_err(|_| (self.on_message)(&invocation, None))?;
-            Ok(self.counted(invocation, states))
-        })
+                .inspect_err(|error| listeners.iter_mut().for_each(|it| it(Err(error.code()))))?;
+            Ok(self.observed(states, listeners))
+        }))
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use meridian_api::{CallError, KeySetStates, Kms, OutcomeSlot};
 use meridian_kms::iam::{IamError, QueryRequest};
@@ -15,6 +16,7 @@ use crate::faults::injection::Injection;
 use crate::peers::request_site::RequestSite;
 use crate::routing::generation::CurrentGeneration;
 use crate::routing::new_region::{NewRegion, RegionStarterSlot};
+use crate::routing::stream_deadline::with_deadline;
 use crate::serving::kms::NodeKms;
 
 pub struct LocalRegion {
@@ -155,6 +157,39 @@ impl LocalRegion {
         kms.query_with(caller, request, injection, outcome).await
     }
 
+    /// As [`Kms::watch_key_set`], with faults for this one stream, and a deadline in emulated time.
+    pub async fn watch_with(
+        &self,
+        caller: Caller,
+        request: WatchKeySetRequest,
+        injection: Injection,
+        deadline: Option<BoxFuture<'static, ()>>,
+        outcome: OutcomeSlot,
+    ) -> Result<KeySetStates, CallError> {
+        let picked = self.when_ready(|| self.pick()).await;
+        let recorder = self.generation.get().recorder;
+        let recorded = recorder
+            .and_then(|it| it.begin_stream(&self.site.region, &caller, request.key_id(), &outcome));
+        let opened = match picked {
+            Some(kms) => {
+                with_deadline(
+                    kms.watch_with(caller, request, injection, outcome),
+                    deadline,
+                )
+                .await
+            }
+            None => {
+                self.report_down(WATCH_KEY_SET, &caller, &outcome);
+                Err(CallError::NoLeader)
+            }
+        };
+        let Some(recorded) = recorded else {
+            return opened;
+        };
+        let states = opened.inspect_err(|error| recorded.add(Err(error)))?;
+        Ok(states.inspect(move |it| recorded.add(it.as_ref())).boxed())
+    }
+
     /// The nodes that run.
     pub fn running(&self) -> impl Iterator<Item = NodeId> {
         let nodes = self.nodes.iter();
@@ -243,13 +278,7 @@ impl Kms for LocalRegion {
         request: WatchKeySetRequest,
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        Box::pin(async move {
-            let Some(kms) = self.when_ready(|| self.pick()).await else {
-                self.report_down(WATCH_KEY_SET, &caller, &outcome);
-                return Err(CallError::NoLeader);
-            };
-            kms.watch_key_set(caller, request, outcome).await
-        })
+        Box::pin(self.watch_with(caller, request, Injection::default(), None, outcome))
     }
 }
 

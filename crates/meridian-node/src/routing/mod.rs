@@ -5,4 +5,5 @@ pub mod generation;
 pub mod interception;
 pub mod local_region;
 pub mod new_region;
+mod stream_deadline;
 pub mod waiting_node;

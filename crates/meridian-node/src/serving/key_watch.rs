@@ -5,11 +5,12 @@ use std::sync::Arc;
 use futures::StreamExt as _;
 use futures::stream::try_unfold;
 use meridian_api::{CallError, KeySetStates, OutcomeSlot, STREAM_CHECK_INTERVAL};
-use meridian_chaos::{CallEffects, Service, Staleness};
+use meridian_chaos::{CallEffects, Faults, Service, Staleness, StreamProgress};
 use meridian_kms::{
     Caller, ErrorCode, KeyRef, PlanAnswers, Region, Request, Response, WATCH_KEY_SET,
 };
 use meridian_proto::v1::{DescribeKeyRequest, KeySetState, WatchKeySetRequest};
+use tokio::sync::watch;
 
 use crate::faults::injection::Injection;
 use crate::serving::client_call::ClientCall;
@@ -22,6 +23,7 @@ pub(super) async fn open(
     services: Arc<Services>,
     caller: Caller,
     request: WatchKeySetRequest,
+    injection: Injection,
     outcome: OutcomeSlot,
 ) -> Result<KeySetStates, CallError> {
     let target = Target {
@@ -33,12 +35,17 @@ pub(super) async fn open(
     };
     let node = &target.services.node;
     node.resumed().await;
-    target.apply_faults().await?;
+    target.apply_faults(&injection).await?;
     let key = target.find_key().await?;
     let watch = KeyWatch {
         key,
         changes: target.subscribe(key),
         sent: None,
+        progress: StreamProgress {
+            scoped: injection.faults,
+            ..StreamProgress::default()
+        },
+        faults: node.faults.follow(),
         target,
     };
     Ok(try_unfold(watch, KeyWatch::next).boxed())
@@ -63,18 +70,17 @@ struct Target {
 impl Target {
     /// Faults on requests treat the opening of a stream, and each later change, as one request.
     /// Meridian's own streams are exempt: they show what the faults do.
-    async fn apply_faults(&self) -> Result<(), CallError> {
+    async fn apply_faults(&self, injection: &Injection) -> Result<(), CallError> {
         let (services, caller) = (&self.services, &self.caller);
         if caller.is_lookup() {
             return Ok(());
         }
         let operation = (Service::Kms, WATCH_KEY_SET);
-        let effects = services.call_effects(
-            operation,
-            caller,
-            Some(&self.describe),
-            &Injection::default(),
-        );
+        let effects = services.call_effects(operation, caller, Some(&self.describe), injection);
+        self.apply(effects).await
+    }
+
+    async fn apply(&self, effects: Option<CallEffects>) -> Result<(), CallError> {
         if effects.is_none() {
             return Ok(());
         }
@@ -100,6 +106,7 @@ impl Target {
         if let Some(refusal) = self.services.refusal() {
             return Err(refusal);
         }
+        let _work = self.services.node.begin_work();
         let mut call = ClientCall::new(
             &self.services,
             &self.caller,
@@ -158,6 +165,8 @@ struct KeyWatch {
     key: Option<KeyRef>,
     changes: Subscription,
     sent: Option<KeySetState>,
+    progress: StreamProgress,
+    faults: watch::Receiver<Faults>,
 }
 
 impl KeyWatch {
@@ -166,12 +175,17 @@ impl KeyWatch {
             return Ok(None);
         }
         loop {
-            if let Some(state) = self.state().await?
-                && self.sent.as_ref() != Some(&state)
-            {
+            let state = self
+                .state()
+                .await?
+                .filter(|it| self.sent.as_ref() != Some(it));
+            let effects = self.stream_effects(state.is_some());
+            self.target.apply(effects).await?;
+            if let Some(state) = state {
                 if self.sent.replace(state.clone()).is_some() {
-                    self.target.apply_faults().await?;
+                    self.target.apply_faults(&Injection::default()).await?;
                 }
+                self.progress.sent += 1;
                 return Ok(Some((state, self)));
             }
             self.changed()
@@ -180,10 +194,28 @@ impl KeyWatch {
         }
     }
 
+    fn stream_effects(&mut self, has_message: bool) -> Option<CallEffects> {
+        let Target {
+            services,
+            caller,
+            describe,
+            ..
+        } = &self.target;
+        let faults = &services.node.faults;
+        if caller.is_lookup() || faults.is_calm() && self.progress.scoped.is_empty() {
+            return None;
+        }
+        services.with_call(
+            (Service::Kms, WATCH_KEY_SET),
+            caller,
+            Some(describe),
+            |call| faults.stream_effects(call, &mut self.progress, has_message),
+        )
+    }
+
     async fn state(&mut self) -> Result<Option<KeySetState>, CallError> {
         let view = &self.target.services.node.view;
         if self.key.is_none() && self.target.named_key(&view.applied()).is_some() {
-            let _work = self.target.services.node.begin_work();
             self.key = self.target.find_key().await?;
             if self.key.is_some() {
                 self.changes = self.target.subscribe(self.key);
@@ -198,7 +230,7 @@ impl KeyWatch {
         Ok(Some(region.key_set_state_at(key, now)))
     }
 
-    /// Waits until the key may have changed, or the permission has to be checked again.
+    /// Waits until the key or the faults may have changed, or the permission has to be checked again.
     async fn changed(&mut self) -> Result<(), CallError> {
         let problem = tokio::select! {
             biased;
@@ -207,6 +239,7 @@ impl KeyWatch {
                 Ok(()) => return Ok(()),
                 Err(problem) => problem,
             },
+            Ok(()) = self.faults.changed() => return Ok(()),
             // real time: limits how long a connection outlives its permission.
             () = tokio::time::sleep(STREAM_CHECK_INTERVAL) => return Ok(()),
         };

@@ -251,6 +251,17 @@ impl NodeKms {
             .boxed()
     }
 
+    /// As [`Kms::watch_key_set`], with more faults for this one stream.
+    pub fn watch_with(
+        &self,
+        caller: Caller,
+        request: WatchKeySetRequest,
+        injection: Injection,
+        outcome: OutcomeSlot,
+    ) -> BoxFuture<'static, Result<KeySetStates, CallError>> {
+        key_watch::open(self.services.clone(), caller, request, injection, outcome).boxed()
+    }
+
     /// Serves a request to STS or IAM to which a follower has applied the faults.
     ///
     /// # Errors
@@ -297,6 +308,6 @@ impl Kms for NodeKms {
         request: WatchKeySetRequest,
         outcome: OutcomeSlot,
     ) -> BoxFuture<'_, Result<KeySetStates, CallError>> {
-        key_watch::open(self.services.clone(), caller, request, outcome).boxed()
+        self.watch_with(caller, request, Injection::default(), outcome)
     }
 }

@@ -62,7 +62,7 @@ impl Services {
     /// What faults do to a call. `None` if there are none. Only a KMS request names keys.
     pub(super) fn call_effects(
         &self,
-        (service, operation): (Service, &str),
+        operation: (Service, &str),
         caller: &Caller,
         request: Option<&Request>,
         injection: &Injection,
@@ -71,6 +71,20 @@ impl Services {
         if faults.is_calm() && injection.is_none() {
             return None;
         }
+        Some(self.with_call(operation, caller, request, |call| {
+            faults.call_effects(call, &injection.faults)
+        }))
+    }
+
+    /// Passes a request to `decide` in the form that faults select by.
+    pub(super) fn with_call<T>(
+        &self,
+        (service, operation): (Service, &str),
+        caller: &Caller,
+        request: Option<&Request>,
+        decide: impl FnOnce(&IncomingCall<'_>) -> T,
+    ) -> T {
+        let faults = &self.node.faults;
         let by_key = faults.current().filters_calls_by_key(faults.clock.now_ms());
         let names = |it| call_key_names(&self.node.view.applied(), caller, it);
         let call = IncomingCall {
@@ -80,7 +94,7 @@ impl Services {
             key_names: &request.filter(|_| by_key).map(names).unwrap_or_default(),
             account: &caller.account.to_string(),
         };
-        Some(faults.call_effects(&call, &injection.faults))
+        decide(&call)
     }
 
     /// Proposes a client's change, and records which request the entry belongs to.

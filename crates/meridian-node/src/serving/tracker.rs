@@ -7,7 +7,7 @@ use std::time::Duration;
 use meridian_api::{CallError, OutcomeSlot};
 use meridian_chaos::explain::{Applied, Certainty, RequestEnd, RequestOutcome, StaleRead};
 use meridian_chaos::{CallEffects, Effect, Part, Stage};
-use meridian_kms::{Caller, KeyRef, ReasonKind, Response};
+use meridian_kms::{Caller, KeyRef, ReasonKind, Response, WATCH_KEY_SET};
 use meridian_serving::{pass_on, refusal_by_fault};
 
 use crate::peers::request_site::{RequestSite, RequestTrace};
@@ -115,6 +115,10 @@ impl RequestTracker {
         if hang {
             self.after_delay = None;
             self.applied.stage = Stage::Hung;
+            if self.trace.operation == WATCH_KEY_SET {
+                // The record of the wait needs the cause while the stream is still open.
+                self.finish(RequestEnd::Cancelled, None);
+            }
             self.services.reset.received().await;
             return Err(interrupted());
         }

@@ -150,7 +150,7 @@ fn what_is_left(region: &Region) -> String {
     let name = region.name();
     let mut feeds = region.feeds().iter();
     if let Some((peer, _)) = feeds.find(|(_, feed)| !feed.is_empty()) {
-        return format!("{name} has changes that {peer} has not confirmed");
+        return format!("{name} has changes that {peer} has not acknowledged");
     }
     match region.awaited().next() {
         Some(peer) => format!("{name} was restored from a backup and is waiting for {peer}"),

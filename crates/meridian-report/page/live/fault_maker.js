@@ -27,6 +27,7 @@ const EFFECTS_OF_REGION = (region) => [
     { calls: { region }, refuse: { code: "ThrottlingException" }, probability: 0.5 },
   ],
   ["Serve reads 5 s stale", { region, stale: { by_ms: 5000 } }],
+  ["Hold import acknowledgements (hold-material)", { keys: { region }, hold_material: {} }],
 ];
 
 /** What a node does not answer under. */

@@ -9,6 +9,8 @@ import { flow, span } from "#page/writing.js";
 
 /** Shorter times between two steps are not written down. */
 const PAUSE_MIN_MS = 200;
+/** A longer pause becomes a `skip` step, so that a replay does not wait for it. */
+const SKIP_MIN_MS = 60_000;
 /** How long a scenario may take without saying so, and how long it may go on after its last step. */
 const LENGTH_MS = 600_000;
 const REST_MS = 60_000;
@@ -37,7 +39,9 @@ export function scenarioText(cluster, fromMs, toMs) {
     if (!made.call && !it.fault) continue;
     // The first step need not wait for somebody to begin.
     const pauseMs = steps.length ? it.at_ms - lastMs : 0;
-    const delay = pauseMs >= PAUSE_MIN_MS ? span(pauseMs) : undefined;
+    const isSkipped = pauseMs >= SKIP_MIN_MS;
+    if (isSkipped) steps.push({ skip: span(pauseMs) });
+    const delay = pauseMs >= PAUSE_MIN_MS && !isSkipped ? span(pauseMs) : undefined;
     const life = cluster.keys.get(it.key);
     const heard = spreading.has(life) && heardBefore(cluster, life, it);
     if (heard) steps.push({ delay, ...expecting({ key: nameOf(life), ...heard }) }, made);
@@ -49,7 +53,7 @@ export function scenarioText(cluster, fromMs, toMs) {
   const lines = (items) => items.map((it) => `  - ${flow(it)}\n`).join("");
   const lengthMs = toMs - fromMs + REST_MS;
   return [
-    "version: 1\nname: recorded\n",
+    `version: ${steps.some((it) => it.skip) ? 6 : 1}\nname: recorded\n`,
     `topology: ${flow({ regions: cluster.regions })}\n`,
     lags && `profile: ${lags}\n`,
     lengthMs > LENGTH_MS && `time_limit: ${span(lengthMs)}\n`,

@@ -79,7 +79,7 @@ test("a rotation is told as its calls and what came of them", () => {
   assert.deepEqual(told(known), [
     "us-east-1 switched orders to M2",
     "us-east-1 started rotating orders",
-    "us-east-1 confirmed that every region has M2 of orders",
+    "us-east-1 received every region's acknowledgement of M2 of orders",
     "eu-west-1 imported M2 of orders",
     "us-east-1 imported M2 of orders",
   ]);

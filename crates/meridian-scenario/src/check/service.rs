@@ -3,7 +3,7 @@
 use super::{Check, command};
 use crate::action::{Action, Probe};
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
-use crate::scenario::{VERSION, VERSION_WITH_AUDITS};
+use crate::scenario::{VERSION, VERSION_WITH_AUDITS, VERSION_WITH_RACES};
 use crate::service::Service;
 use crate::step::Trigger;
 
@@ -48,6 +48,16 @@ impl Check<'_> {
                 Action::Service(_) => {
                     self.needs_version(VERSION_WITH_AUDITS, &["timeline", &index], "service")
                 }
+                Action::Skip(_) if scenario.service.is_some() => self.wrong(
+                    &["timeline", &index, "skip"],
+                    "`skip` cannot be used with `service`, which runs in real time",
+                ),
+                Action::Skip(_) => {
+                    self.needs_version(VERSION_WITH_RACES, &["timeline", &index], "skip")
+                }
+                Action::Holds {
+                    lasting: Some(_), ..
+                } => self.needs_version(VERSION_WITH_RACES, &["timeline", &index], "for"),
                 Action::AllowRotation(_) => {
                     self.needs_version(VERSION_WITH_AUDITS, &["timeline", &index], "allow_rotation")
                 }

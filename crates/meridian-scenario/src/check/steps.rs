@@ -109,7 +109,10 @@ impl<'a> Check<'a> {
                 call,
                 expect,
             } => {
-                self.unless_ok(&["region"], self.names.region(region));
+                match region.is_empty() {
+                    true => self.wrong(&[], "`call` requires `region`"),
+                    false => self.unless_ok(&["region"], self.names.region(region)),
+                }
                 let nodes = self.scenario.topology.nodes_per_region;
                 if node.is_some_and(|node| node == 0 || node > nodes) {
                     self.wrong(&["node"], format!("`node` must be from 1 to {nodes}"));
@@ -146,6 +149,7 @@ impl<'a> Check<'a> {
             },
             Action::Heal(Heal::All)
             | Action::Profile(_)
+            | Action::Skip(_)
             | Action::Advance(_)
             | Action::AdvanceKeepingSessions(_)
             | Action::Service(_)
@@ -188,6 +192,12 @@ impl<'a> Check<'a> {
             } => {
                 self.unless_ok(&[variant], other_request(operation, None, input).map(drop));
             }
+            Call::Import {
+                import_type: None, ..
+            } => self.wrong(
+                &[variant, "import"],
+                "missing field `as`; version 6 has a default",
+            ),
             Call::Grant { to, .. } => self.unless_ok(&[variant], account(to)),
             Call::CreateAlias { alias, .. } | Call::DeleteAlias { alias }
                 if !alias.starts_with("alias/") =>

@@ -2,7 +2,7 @@
 
 use meridian_chaos::{At, AuthenticationError, Fault, Nodes, Service, UNAVAILABLE};
 use meridian_kms::iam::GET_CALLER_IDENTITY;
-use meridian_kms::{ErrorCode, Operation, RegionName};
+use meridian_kms::{ErrorCode, Operation, RegionName, WATCH_KEY_SET};
 use meridian_proto::v1;
 
 use super::Check;
@@ -80,12 +80,13 @@ impl Check<'_> {
                 operation: name,
                 region: place,
             } => operation(name).and(region(place)),
-            TestEffect::Hold(_) | TestEffect::ShortPages => {
-                match PlannedFault::from(fault).action {
-                    PlannedAction::Inject(planned) => self.cluster_fault(&planned),
-                    _ => Ok(()),
-                }
-            }
+            TestEffect::Hold(_)
+            | TestEffect::ShortPages
+            | TestEffect::BreakStream { .. }
+            | TestEffect::StallStream { .. } => match PlannedFault::from(fault).action {
+                PlannedAction::Inject(planned) => self.cluster_fault(&planned),
+                _ => Ok(()),
+            },
             TestEffect::Quota if request_quota(&fault.operation).is_none() => Err(format!(
                 "{} has no request quota of its own",
                 fault.operation
@@ -127,6 +128,11 @@ impl Check<'_> {
 }
 
 fn hidden_write(fault: &TestFault, hide: &Hide) -> Result<(), String> {
+    if fault.operation == WATCH_KEY_SET || hide.from.as_deref() == Some(WATCH_KEY_SET) {
+        return Err(format!(
+            "`hide` does not apply to {WATCH_KEY_SET}, which is never stale"
+        ));
+    }
     hide.from
         .as_deref()
         .filter(|it| *it != GET_CALLER_IDENTITY)

@@ -1,5 +1,6 @@
 //! The steps that read the view: `holds`, `show`, `when`, and calls that name a key by its alias.
 
+use super::causes::Failure;
 use super::{Look, Performance};
 use crate::action::Action;
 use crate::call::Call;
@@ -8,6 +9,7 @@ use crate::expectation::Expectation;
 use crate::key_name::KeyName;
 use crate::key_version::VERSION_WITH_SHARED_KEYS;
 use crate::record::Ending;
+use crate::span::Span;
 use crate::step::Trigger;
 use crate::view::View;
 
@@ -36,7 +38,7 @@ impl Performance {
     }
 
     /// Ends a step that looks at a key, once it sees what is expected or time is up.
-    pub(super) fn look(&mut self, look: Look, now_ms: i64, view: &View) {
+    pub(super) fn look(&mut self, mut look: Look, now_ms: i64, view: &View) {
         let result = match &self.scenario.timeline[look.step].action {
             Action::Show { key, text } => self.check_is_resolved(key, view).map(|()| {
                 let shown = view.show(key, &self.scenario.topology.regions);
@@ -51,29 +53,61 @@ impl Performance {
             _ => return,
         };
         let (is_met, ending) = result.unwrap_or_else(|why| (false, Ending::Failed(why)));
-        if !is_met && now_ms < look.until_ms {
+        if let Action::Holds {
+            lasting: Some(lasting),
+            ..
+        } = self.scenario.timeline[look.step].action
+            && is_met
+        {
+            look.until_ms = *look.true_since_ms.get_or_insert(now_ms) + lasting.ms();
+        }
+        // It waits until the condition is true, and then for as long as that has to last.
+        if is_met == look.true_since_ms.is_some() && now_ms < look.until_ms {
             return self.looks.push(look);
         }
         if ending == Ending::Held(false) {
-            self.note_actual(&look, view);
+            self.note_actual(&look, now_ms, view);
         }
         self.step_ended(look.step, look.record, now_ms, ending);
     }
 
-    fn note_actual(&mut self, look: &Look, view: &View) {
+    fn note_actual(&mut self, look: &Look, now_ms: i64, view: &View) {
         if let Action::Holds { condition, .. } = &self.scenario.timeline[look.step].action {
             let actual = condition.actual(view, &self.scenario.topology.regions);
             self.record_mut(look.record).actual = actual;
+            match look.true_since_ms {
+                Some(ms) => self.record_mut(look.record).cause.push(format!(
+                    "It was true for only {}.",
+                    Span::of_ms(now_ms - ms)
+                )),
+                None => self.unexplained.push(Failure {
+                    step: look.step,
+                    record: Some(look.record),
+                    waited_ms: now_ms - look.began_ms,
+                }),
+            }
         }
     }
 
     /// At the time limit: keeps the actual values of the conditions that steps still wait for.
-    pub(super) fn note_unmet_conditions(&mut self, view: &View) {
+    pub(super) fn note_unmet_conditions(&mut self, now_ms: i64, view: &View) {
         for look in std::mem::take(&mut self.looks) {
-            self.note_actual(&look, view);
+            self.note_actual(&look, now_ms, view);
         }
-        for (step, progress) in self.scenario.timeline.iter().zip(&mut self.steps) {
+        let waited_ms = self.since_zero(now_ms);
+        for (index, (step, progress)) in self
+            .scenario
+            .timeline
+            .iter()
+            .zip(&mut self.steps)
+            .enumerate()
+        {
             if let (Trigger::When(condition), None) = (&step.trigger, progress.held_ms) {
+                self.unexplained.push(Failure {
+                    step: index,
+                    record: None,
+                    waited_ms,
+                });
                 progress.actual = condition.actual(view, &self.scenario.topology.regions);
             }
         }

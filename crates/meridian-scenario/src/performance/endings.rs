@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use meridian_input::limits::STEPS;
 
+use super::causes::Failure;
 use super::{Performance, Running};
 use crate::action::{Action, Heal};
 use crate::answer::CallEnd;
@@ -57,6 +58,16 @@ impl Performance {
             }
             _ => None,
         };
+        if let (Some(false), Ending::Call(CallEnd::Error { message, .. })) = (met, &ending) {
+            self.record_mut(record)
+                .cause
+                .extend(Some(message.clone()).filter(|it| !it.is_empty()));
+            self.unexplained.push(Failure {
+                step: index,
+                record: Some(record),
+                waited_ms: 0,
+            });
+        }
         self.note_end(record, now_ms, ending, met);
     }
 
@@ -167,7 +178,7 @@ impl Performance {
                     let why = format!("the application never called {call}");
                     (record.ending, record.met) = (Ending::NotRun(why), None);
                 }
-                record.actual = progress.actual;
+                (record.actual, record.cause) = (progress.actual, progress.cause);
                 records.push(record);
             }
         }
@@ -195,6 +206,7 @@ fn untouched(step: &str, action: Option<&Action>) -> StepRecord {
         expected: None,
         met: Some(false),
         actual: BTreeMap::new(),
+        cause: Vec::new(),
         repeats: None,
     }
 }

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use meridian_analysis::key::wait_cause;
+use meridian_chaos::explain::ClusterFacts;
 use meridian_judge::History;
 use meridian_scenario::seed::{Seed, SeededKey};
 use meridian_scenario::view_tracker::ViewTracker;
 use meridian_scenario::{
-    Action, Ending, Performance, Scenario, ScenarioResult, VERSION_WITH_SHARED_KEYS,
+    Action, Ending, Performance, Scenario, ScenarioResult, Task, VERSION_WITH_SHARED_KEYS,
 };
 
 use super::drawn::{self, PerformanceRecord};
@@ -170,7 +172,7 @@ impl World {
         let mut lasting: Vec<(u64, Lasting)> = Vec::new();
         let mut tracker = ViewTracker::new(&scenario);
         let mut performance = Performance::new(scenario);
-        let mut seen = None;
+        let (mut seen, mut skipped_ms) = (None, 0);
         let mut woken_at_ms = None;
         while !self.judge.has_objected() {
             let done = lasting.extract_if(.., |(_, it)| self.is_done(it));
@@ -188,6 +190,21 @@ impl World {
                 let states: Vec<_> = self.groups.iter().map(Group::agreed).collect();
                 let keys = tracker.update(&states, &mut self.stage.bindings);
                 let due = performance.due_after_changes(self.now_ms, tracker.view(), &keys);
+                performance.explain_failures(tracker.view(), &|name, region| {
+                    let states = states.iter().map(|it| Arc::new((*it).clone())).collect();
+                    let cluster = ClusterFacts::at(self.now_ms, self.faults.clone(), states);
+                    Some(wait_cause(
+                        &cluster,
+                        &tracker.key(name, &self.stage.bindings)?,
+                        region,
+                    ))
+                });
+                for it in &due {
+                    if let Task::Skip(by) = it.task {
+                        skipped_ms += by.ms();
+                    }
+                }
+                performance.set_skipped_ms(skipped_ms);
                 let began = !due.is_empty();
                 lasting.extend(due.into_iter().filter_map(|it| self.begin(it)));
                 if began {

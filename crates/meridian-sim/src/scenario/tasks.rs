@@ -7,6 +7,7 @@ use meridian_scenario::scenario::{Mix, Workload};
 use meridian_scenario::{Call, Due, Ending, Span, Task};
 
 use crate::client::{Client, Habit};
+use crate::event::Event;
 use crate::group::NODES;
 use crate::world::World;
 
@@ -17,6 +18,8 @@ const WORKLOAD_CANDIDATES: usize = 8;
 pub(super) enum Lasting {
     /// The time of regions moves; by region, how far it has to be.
     Advance(Vec<(usize, i64)>),
+    /// Virtual time has to reach this.
+    Until(i64),
     /// The clients of the workload have not finished.
     Workload,
 }
@@ -36,6 +39,11 @@ impl World {
                 Ok(lasting) => return Some((id, lasting)),
                 Err(ending) => ending,
             },
+            Task::Skip(by) => {
+                let end_ms = self.now_ms + by.ms();
+                self.agenda.plan(end_ms, Event::Pause);
+                return Some((id, Lasting::Until(end_ms)));
+            }
             Task::Workload(workload) => {
                 self.workload_begins(&workload);
                 return Some((id, Lasting::Workload));
@@ -61,6 +69,7 @@ impl World {
             Lasting::Advance(wanted) => wanted
                 .iter()
                 .all(|(region, ms)| self.groups[*region].agreed().clock_offset_ms() >= *ms),
+            Lasting::Until(ms) => self.now_ms >= *ms,
             Lasting::Workload => {
                 let clients = &self.clients;
                 clients.begun >= clients.operations && clients.by_call.is_empty()

@@ -6,7 +6,7 @@ use anyhow::Context;
 use clap::Args;
 use meridian_client::Cluster;
 use meridian_escape::shell;
-use meridian_harness::app::{AppEnv, env_var};
+use meridian_harness::app::{AppEnv, env_var, grpc_target};
 use meridian_kms::RegionName;
 
 use crate::args::{DEFAULT_ENDPOINT, DEFAULT_REGIONS, OutputFormat};
@@ -39,6 +39,7 @@ async fn print_exports(endpoint: &str, region: Option<&str>) -> anyhow::Result<(
     let cluster = Cluster::connect_to(endpoint, None).await?;
     let regions = cluster.regions().await?;
     let first = regions.first().context("the cluster has no region")?;
+    let target = grpc_target(endpoint).context("the endpoint has no host")?;
     let (endpoint, region) = (shell(endpoint), shell(region.unwrap_or(first.name())));
     let console = Console::new(OutputFormat::Table);
     for service in ["KMS", "STS", "IAM"] {
@@ -49,6 +50,7 @@ async fn print_exports(endpoint: &str, region: Option<&str>) -> anyhow::Result<(
         console.say("export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test");
     }
     console.say(format!("export AWS_DEFAULT_REGION={region}"));
+    console.say(format!("export MERIDIAN_GRPC_TARGET={}", shell(&target)));
     console.say(format!("export MERIDIAN_ENDPOINT={endpoint}"));
     Ok(())
 }

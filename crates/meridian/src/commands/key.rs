@@ -21,7 +21,8 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use meridian_client::Cluster;
-use meridian_client::clock::{CommandClock, show_rounded};
+use meridian_client::clock::CommandClock;
+use meridian_input::duration::show_rounded;
 
 use crate::args::ClientArgs;
 use crate::console::Console;

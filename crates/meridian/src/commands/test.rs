@@ -18,7 +18,7 @@ use clap::{Arg, ArgAction, Args};
 use meridian_analysis::Gaps;
 use meridian_chaos::Profile;
 use meridian_harness::app::Output;
-use meridian_harness::{Control, FaultStep, Interrupt, Plan, SkipWaits};
+use meridian_harness::{Control, FaultStep, Interrupt, Plan};
 use meridian_scenario::{Limit, Scenario};
 
 use crate::args::OutputFormat;
@@ -103,8 +103,8 @@ pub struct TestArgs {
     /// Let time pass at once while the command only waits for KMS
     ///
     /// The clocks of Python and Node.js programs move with the cluster's, so their own timeouts
-    /// still fire. For other programs, time passes when they repeat a read. --time-limit counts
-    /// real time.
+    /// still fire. For other programs, time passes when they repeat a read or wait on a stream,
+    /// and gRPC deadlines still expire. --time-limit counts real time.
     #[arg(long, conflicts_with = "failover")]
     skip_waits: bool,
     /// Pass even if the command makes no KMS request
@@ -327,11 +327,7 @@ impl TestArgs {
         scenario.seed = self.random_seed.unwrap_or(scenario.seed);
         plan.app = self.app.options(&self.cluster);
         if self.skip_waits {
-            ensure!(
-                plan.scenario.service.is_none(),
-                "--skip-waits does not work with a service, whose probes run in real time"
-            );
-            plan.app.skip_waits = SkipWaits::All;
+            plan.skip_all_waits()?;
         }
         plan.gaps = self.gaps.clone();
         plan.app.allow_no_calls = self.allow_no_calls;

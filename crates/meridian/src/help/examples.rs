@@ -282,6 +282,10 @@ meridian env
 Print JSON that also hides your AWS credentials
 meridian env --endpoint http://127.0.0.1:4599 --dir .aws-test
 
+[meridian proto]
+Write the files into proto/meridian/v1
+meridian proto
+
 [meridian completions]
 Install the completions for bash
 meridian completions bash > ~/.local/share/bash-completion/completions/meridian

@@ -231,7 +231,7 @@ fn a_rotation_waits_for_a_region_that_is_cut_off() {
     let mut rotating = rotating.spawn().unwrap();
     let mut output = BufReader::new(rotating.stdout.take().unwrap());
     line_with(&mut output, "rotation accepted");
-    line_with(&mut output, "eu-west-1 to confirm the rotation");
+    line_with(&mut output, "eu-west-1 to acknowledge the rotation");
     up.text(&["chaos", "heal", cut["id"].as_str().unwrap()]);
     line_with(&mut output, "rotated:");
     assert!(rotating.wait().unwrap().success());
@@ -276,7 +276,7 @@ fn an_import_behind_a_cut_link_is_explained_by_the_link() {
     );
 
     up.text(&["chaos", "cut", "us-east-1", "eu-west-1"]);
-    let sentence = "eu-west-1 has imported the new key material, but its confirmation has not \
+    let sentence = "eu-west-1 has imported the new key material, but its acknowledgement has not \
                     reached the primary us-east-1 because the link between them is cut.";
     let rotate = ["key", "rotate", "pay", "--output", "json"];
     let hint = format!("{sentence} `meridian chaos heal` ends the injected faults.");

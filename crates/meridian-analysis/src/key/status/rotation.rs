@@ -52,7 +52,7 @@ impl Findings<'_> {
         let has_heard = |it: &&RegionName| key.get(*it).is_some_and(|it| it.rotation.is_some());
         for region in members.filter(has_heard) {
             if let Some(cause) = self.blocked_confirmation(region).filter(|_| region != home) {
-                let start = format!("The primary {home} needs a confirmation from {region}");
+                let start = format!("The primary {home} needs an acknowledgement from {region}");
                 self.say(Level::Waiting, format!("{start}, and {}.", cause.text));
             }
         }
@@ -158,7 +158,7 @@ impl Findings<'_> {
                 lacking.push((region, replica.map(|it| it.state)));
             } else if !is_reported && region != home {
                 let start = format!(
-                    "{region} has imported the new key material, but its confirmation has not reached the primary {home}"
+                    "{region} has imported the new key material, but its acknowledgement has not reached the primary {home}"
                 );
                 self.not_heard(start, (region, home), Message::Imported(pending.id));
             }

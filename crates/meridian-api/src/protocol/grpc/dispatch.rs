@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::request::Parts;
@@ -17,7 +17,9 @@ use crate::error::protocol_error::ProtocolError;
 use crate::observe::observation::Observation;
 use crate::observe::observer::Observer;
 use crate::protocol::context::ApiContext;
-use crate::request::protocol::{KEY_MANAGEMENT, KEY_SETS, is_key_service};
+use crate::request::protocol::{
+    KEY_MANAGEMENT, KEY_SETS, has_foreign_content_type, is_key_service,
+};
 use crate::request::request_id::{REQUEST_ID, RequestId};
 
 pub(crate) struct GrpcServices {
@@ -64,15 +66,23 @@ impl GrpcServices {
         } else if is_watch {
             observation.operation = WATCH_KEY_SET;
         }
+        let is_foreign = has_foreign_content_type(&head.headers);
         let authenticator = &context.authenticator;
         if is_key_service(path) && authenticator.must_verify(&head.headers) {
             body = match signature::verify(authenticator, head, body).boxed().await {
                 Ok(body) => body,
                 Err(error) => {
                     observation.set_protocol_error(&error);
-                    return Status::from(error).into_http();
+                    let mut response = Status::from(error).into_http();
+                    if is_foreign {
+                        *response.status_mut() = http::StatusCode::UNSUPPORTED_MEDIA_TYPE;
+                    }
+                    return response;
                 }
             };
+        }
+        if is_foreign {
+            return unsupported_media_type(observation);
         }
         if is_watch {
             observation.skip_audit();
@@ -100,6 +110,14 @@ impl GrpcServices {
             }
         }
     }
+}
+
+/// gRPC's own errors have the HTTP status 200, which another client would take for a success.
+fn unsupported_media_type(observation: &mut Observation<'_>) -> Response {
+    let text = "This gRPC method needs the content type application/grpc or application/grpc-web.";
+    let reason = Reason::new(ReasonKind::InvalidRequest, text);
+    observation.set_error("SerializationException", None, Some(&reason));
+    (http::StatusCode::UNSUPPORTED_MEDIA_TYPE, text).into_response()
 }
 
 pub(crate) fn error_response(error: &CallError, request_id: RequestId) -> Response {

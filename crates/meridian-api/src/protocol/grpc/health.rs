@@ -10,30 +10,37 @@ use meridian_kms::RegionName;
 use meridian_proto::v1::key_management_server::SERVICE_NAME as KEY_MANAGEMENT;
 use meridian_proto::v1::key_sets_server::SERVICE_NAME as KEY_SETS;
 use meridian_proto::v1::{audit_log_server, chaos_server, control_server};
+use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status};
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::{self, Health};
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
 use super::caller::{REGION, unknown_region_message};
+use super::health_list::HealthListResponse;
 use crate::backend::health::RegionHealth;
 use crate::backend::regions::Regions;
 
 /// How often Watch checks its region.
 const WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Whether the service depends on a region. `None` if it is not served.
+/// Each service, and whether it depends on a region. The empty name stands for the whole server.
+const SERVICES: [(&str, bool); 9] = [
+    ("", true),
+    (KEY_MANAGEMENT, true),
+    (KEY_SETS, true),
+    (audit_log_server::SERVICE_NAME, false),
+    (chaos_server::SERVICE_NAME, false),
+    (control_server::SERVICE_NAME, false),
+    (health_server::SERVICE_NAME, false),
+    ("grpc.reflection.v1.ServerReflection", false),
+    ("grpc.reflection.v1alpha.ServerReflection", false),
+];
+
+/// `None` if the service is not served.
 fn is_regional(request: &Request<HealthCheckRequest>) -> Option<bool> {
-    match request.get_ref().service.as_str() {
-        "" | KEY_MANAGEMENT | KEY_SETS => Some(true),
-        audit_log_server::SERVICE_NAME
-        | chaos_server::SERVICE_NAME
-        | control_server::SERVICE_NAME
-        | health_server::SERVICE_NAME
-        | "grpc.reflection.v1.ServerReflection"
-        | "grpc.reflection.v1alpha.ServerReflection" => Some(false),
-        _ => None,
-    }
+    let found = SERVICES.iter().find(|it| it.0 == request.get_ref().service);
+    found.map(|it| it.1)
 }
 
 #[derive(Clone)]
@@ -45,11 +52,31 @@ pub(crate) struct HealthService {
 impl HealthService {
     fn region(&self, request: &Request<HealthCheckRequest>) -> Result<Option<RegionName>, Status> {
         match is_regional(request) {
-            None => return Err(Status::not_found("service not registered")),
-            Some(false) => return Ok(None),
-            Some(true) => {}
+            None => Err(Status::not_found("service not registered")),
+            Some(false) => Ok(None),
+            Some(true) => self.named_region(request.metadata()),
         }
-        let Some(name) = request.metadata().get(REGION) else {
+    }
+
+    pub(super) async fn list(
+        self,
+        request: Request<()>,
+    ) -> Result<Response<HealthListResponse>, Status> {
+        let region = self.named_region(request.metadata())?;
+        let (of_region, of_port) = (self.status(region.as_ref()).await, self.status(None).await);
+        let statuses = SERVICES.map(|(name, is_regional)| {
+            (
+                name.to_owned(),
+                if is_regional { of_region } else { of_port },
+            )
+        });
+        Ok(Response::new(HealthListResponse {
+            statuses: statuses.into(),
+        }))
+    }
+
+    fn named_region(&self, metadata: &MetadataMap) -> Result<Option<RegionName>, Status> {
+        let Some(name) = metadata.get(REGION) else {
             return Ok(self.regions.port_region());
         };
         match name.to_str().ok().and_then(|name| self.regions.get(name)) {

@@ -29,6 +29,7 @@ use crate::observe::observation::Observation;
 use crate::observe::observer::Observer;
 use crate::protocol::early_end::end_when;
 use crate::request::connection_closer::ConnectionCloser;
+use crate::request::grpc_timeout;
 
 pub(super) async fn answer(
     authenticator: &Arc<Authenticator>,
@@ -89,6 +90,9 @@ async fn open(
         key_id: request.key_id.clone(),
         ..Default::default()
     });
+    let timeout_ms = grpc_timeout::timeout(&head.headers)
+        .map(|it| u32::try_from(it.as_millis()).unwrap_or(u32::MAX));
+    caller.client.timeout_ms = timeout_ms.and_then(|it| it.max(1).try_into().ok());
     observation.mark_lookup(&mut caller);
     observation.set_request(&*kms, &caller, &describe);
     let mut violations = Vec::new();

@@ -1,41 +1,42 @@
 //! gRPC health and reflection. Anybody may call them, and they have no audit records.
 
-use std::sync::LazyLock;
-
 use axum::Router;
+use axum::body::Body;
 use axum::extract::Request;
-use meridian_proto::FILE_DESCRIPTOR_SET;
+use axum::routing::post;
+use http::Uri;
+use tonic::server::Grpc;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
+use tonic_prost::ProstCodec;
+use tonic_reflection::pb::v1::server_reflection_server::ServerReflectionServer;
 use tower::{ServiceExt as _, service_fn};
 
 use super::health::HealthService;
+use super::reflection::ReflectionService;
 
-/// Both versions of reflection. Decoding the schema takes milliseconds and megabytes, so all ports
-/// share one copy, which the first request creates.
-static REFLECTION: LazyLock<Router> = LazyLock::new(|| {
-    let builder = || {
-        tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
-            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-            // With ErrorInfo, a client such as grpcurl can show AWS's error code.
-            .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
-    };
-    let is_complete = "the schema is compiled with all its imports";
-    Routes::new(builder().build_v1().expect(is_complete))
-        .add_service(builder().build_v1alpha().expect(is_complete))
-        .into_axum_router()
-});
+const REFLECTION: &str = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+const OLD_REFLECTION: &str = "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo";
 
 /// Adds both services to the routes of a port.
 pub(crate) fn add_to(router: Router, health: HealthService) -> Router {
-    let reflection = service_fn(|request: Request| REFLECTION.clone().oneshot(request));
-    Routes::from(router)
-        .add_service(HealthServer::new(health))
+    // Both versions have the same messages.
+    let old_reflection = service_fn(|mut request: Request| {
+        *request.uri_mut() = Uri::from_static(REFLECTION);
+        ServerReflectionServer::new(ReflectionService).oneshot(request)
+    });
+    let routes = Routes::from(router)
+        .add_service(HealthServer::new(health.clone()))
+        .add_service(ServerReflectionServer::new(ReflectionService));
+    let list = move |request: Request| async move {
+        let service = service_fn(move |request| health.clone().list(request));
+        Grpc::new(ProstCodec::default())
+            .unary(service, request)
+            .await
+            .map(Body::new)
+    };
+    routes
         .into_axum_router()
-        .route_service("/grpc.reflection.v1.ServerReflection/{*rest}", reflection)
-        .route_service(
-            "/grpc.reflection.v1alpha.ServerReflection/{*rest}",
-            reflection,
-        )
+        .route("/grpc.health.v1.Health/List", post(list))
+        .route_service(OLD_REFLECTION, old_reflection)
 }

@@ -18,7 +18,8 @@ const NODE_TOOLS = /^node:internal\/(test_runner\/(?!mock)|modules\/|source_map\
 const VITEST_HELPERS = /\/vitest\/dist\/chunks\/(vi|test)\./;
 /** These only pass on a call. */
 const WRAPPERS = packages("graceful-fs|jest-mock|jsdom|tinyspy|@vitest/(spy|utils)");
-const PLUGIN_WRAPPERS = /^(clock\/|patch\.cjs|sdk\.cjs)/;
+const PLUGIN_WRAPPERS = /^(clock\/|patch\.cjs|sdk\.cjs|grpc\.cjs)/;
+const GRPC_CLIENT = /\/@grpc\/grpc-js\/build\/src\/(?!server)/;
 const SIGNERS = packages(
   "@(smithy|aws-sdk)/(signature-v4[\\w-]*|middleware-signing|core/.*/httpAuthSchemes)",
   "aws4|aws4fetch",
@@ -42,7 +43,7 @@ const filesOnStack = vm.runInNewContext(
   __filename,
 );
 
-/** @typedef {"application" | "tool" | "signer"} Caller */
+/** @typedef {"application" | "tool" | "signer" | "grpc"} Caller */
 
 /** @type {Map<string, Caller | undefined>} */
 const callersByFile = new Map();
@@ -65,6 +66,7 @@ function classify(file) {
   if (file.startsWith(PLUGIN)) {
     return PLUGIN_WRAPPERS.test(file.slice(PLUGIN.length)) ? undefined : "tool";
   }
+  if (GRPC_CLIENT.test(file)) return "grpc";
   if (SIGNERS.test(file)) return "signer";
   return TOOL_PACKAGES.test(file) && !VITEST_HELPERS.test(file) ? "tool" : "application";
 }

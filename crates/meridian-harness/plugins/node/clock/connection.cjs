@@ -6,7 +6,7 @@ const { execFileSync } = require("node:child_process");
 const { readFileSync, readSync, writeSync } = require("node:fs");
 const net = require("node:net");
 
-/** @typedef {{until_ms?: number, requests?: string[], children?: number[]}} Wait */
+/** @typedef {{until_ms?: number, requests?: string[], streams?: object, children?: number[]}} Wait */
 
 /** Its calls block, so that time cannot jump while the application's code runs. */
 class Connection {

@@ -8,6 +8,7 @@ const { wrap } = require("../patch.cjs");
 const { realSetTimeout } = require("../settings.cjs");
 const { currentCaller } = require("./callers.cjs");
 const { Connection } = require("./connection.cjs");
+const { awaitedStreams, tracksGrpcCalls } = require("./grpc-calls.cjs");
 const lastIo = require("./last-io.cjs");
 const { addResource, childPids, finishJob, hasPendingIo, isIdle } = require("./pending.cjs");
 const { patchClocks, setSkipped, toUnixMs } = require("./time.cjs");
@@ -34,6 +35,7 @@ function currentWait() {
   return {
     until_ms: scheduled.length > 0 ? toUnixMs(scheduled[0][1]) : undefined,
     requests: [...new Set(awaited.flatMap((it) => (it.kind === "kms" ? [it.invocation] : [])))],
+    streams: Object.fromEntries(awaitedStreams()),
     children: childPids(),
   };
 }
@@ -79,7 +81,7 @@ function init(_id, type, _triggerId, resource) {
   if (type === "PROMISE" || type === "TickObject" || resource instanceof AsyncResource) return;
   eventSources.add(resource);
   const caller = currentCaller();
-  if (caller === "tool") return;
+  if (caller === "tool" || (caller === "grpc" && tracksGrpcCalls())) return;
   if (type === "Timeout") {
     timers.addTimer(resource);
     lastIo.recordTimer(resource);

@@ -53,11 +53,32 @@ function recordStartOfIo() {
 /** @param {Timer} timer */
 function recordTimer(timer) {
   const run = currentContext()?.run;
-  const started = startedRuns();
   // Compilers and libraries read files while a test file loads.
   const isFromLoading = run && lastIo.kind === "other" && !lastIo.isInTest;
   ioByResource.set(timer, isFromLoading ? NONE : lastIo);
-  leakChecks.set(timer, () => (run ? run.hasEnded : startedRuns() > started));
+  leakChecks.set(timer, leakCheck());
+}
+
+/** @returns {() => boolean} Whether what begins now has outlived its test. */
+function leakCheck() {
+  const run = currentContext()?.run;
+  const started = startedRuns();
+  return () => (run ? run.hasEnded : startedRuns() > started);
+}
+
+/**
+ * Records the start of a gRPC call.
+ * @param {string | undefined} invocation Only a call of KMS has one.
+ * @returns {() => void} A function that records a response.
+ */
+function recordGrpcIo(invocation) {
+  const poller = interval;
+  const record = () => {
+    lastIo = invocation ? { kind: "kms", invocation, sleeps: 0 } : otherIo();
+    if (poller) recordTimer(poller);
+  };
+  record();
+  return record;
 }
 
 /**
@@ -129,6 +150,8 @@ function watchIo() {
 module.exports = {
   awaitedBy,
   enterCallback,
+  leakCheck,
+  recordGrpcIo,
   recordResource,
   recordSynchronousIo,
   recordTimer,

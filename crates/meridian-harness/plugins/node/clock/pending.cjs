@@ -6,6 +6,7 @@ const { ChildProcess } = require("node:child_process");
 const net = require("node:net");
 const { MessagePort, isMainThread } = require("node:worker_threads");
 const { mayBeImporting } = require("../vitest.cjs");
+const { awaitedStreams, hasOpenGrpcRequest } = require("./grpc-calls.cjs");
 
 const KEEPS_ALIVE = ["Timeout", "ProcessWrap", "MessagePort"];
 const CRYPTO_JOB = /^(?!HTTP).*REQUEST$/;
@@ -103,14 +104,16 @@ function canReceiveFromOutside() {
 
 /** @returns {boolean} */
 function hasPendingIo() {
+  if (hasOpenGrpcRequest()) return true;
   return hasWorkInOtherThread() || canReceiveFromOutside() || mayBeImporting();
 }
 
-/** @returns {boolean} Whether only a timer, a child process or a tool can wake the event loop. */
+/** @returns {boolean} Whether only a timer, a stream, a child or a tool can wake the event loop. */
 function isIdle() {
   if (hasPendingIo()) return false;
   const resources = process.getActiveResourcesInfo();
   if (resources.includes("Immediate")) return false;
+  if (awaitedStreams().length > 0) return true;
   // Time must not jump to the parent's timeout while this process is about to exit.
   return !isMainThread || process.connected || resources.some((it) => KEEPS_ALIVE.includes(it));
 }

@@ -35,6 +35,7 @@ PATCHES = {
     "grpc._channel": ("grpc_sync", "patch_channel"),
     "grpc._server": ("clocks", "keep_real_time"),
     "grpc.aio._call": ("grpc_aio", "patch_calls"),
+    "grpc.aio._channel": ("grpc_timeout", "patch_channel"),
     "grpc.aio._utils": ("clocks", "keep_real_time"),
     "gunicorn.arbiter": ("clocks", "keep_real_time"),
     "gunicorn.workers.workertmp": ("clocks", "keep_real_time"),

@@ -13,7 +13,6 @@ from .process import local, process
 
 KMS_SERVICES = (b"/meridian.v1.KeyManagement/", b"/meridian.v1.KeySets/")
 WATCH = b"/meridian.v1.KeySets/WatchKeySet"
-DEADLINE_DETAILS = "Deadline Exceeded"
 
 
 def identify(method: bytes, metadata: Any) -> tuple[Activity, Any]:
@@ -26,14 +25,20 @@ def identify(method: bytes, metadata: Any) -> tuple[Activity, Any]:
     return activity.of_request(dict(pairs)[INVOCATION_ID]), pairs
 
 
+def name_call_options(arguments: tuple[Any, ...], options: dict[str, Any]) -> tuple[Any, ...]:
+    """Moves a call's positional arguments into `options`, except for the request."""
+    names = ("timeout", "metadata", "credentials", "wait_for_ready", "compression")
+    options.update({names[index]: it for index, it in enumerate(arguments[1:])})
+    return arguments[:1]
+
+
 class Watch:
-    """A WatchKeySet stream. gRPC enforces its deadline only in real time."""
+    """A WatchKeySet stream. The cluster ends it at its deadline in emulated time."""
 
     def __init__(self, invocation: str, timeout: float | None) -> None:
         self.invocation = invocation
         self.deadline = None if timeout is None else process.monotonic() + timeout
         self.received = 0
-        self.has_expired = False
 
     def remaining(self) -> float | None:
         return None if self.deadline is None else max(0, self.deadline - process.monotonic())

@@ -5,9 +5,9 @@ from __future__ import annotations
 import threading
 from typing import Any
 
-from . import activity
+from . import activity, grpc_timeout
 from .clocks import keep_real_time
-from .grpc_calls import DEADLINE_DETAILS, WATCH, Watch, identify, time_remaining, watch_of
+from .grpc_calls import WATCH, Watch, identify, name_call_options, time_remaining, watch_of
 from .patching import wrap
 from .process import process
 
@@ -16,12 +16,11 @@ reader = threading.local()
 
 
 def start_call(original: Any, self: Any, *arguments: Any, **options: Any) -> Any:
-    names = ("timeout", "metadata", "credentials", "wait_for_ready", "compression")
-    options.update({names[index]: it for index, it in enumerate(arguments[1:])})
+    arguments = name_call_options(arguments, options)
     sent, options["metadata"] = identify(self._method, options.get("metadata"))
     activity.record(sent)
     with process.running():
-        call = original(self, *arguments[:1], **options)
+        call = original(self, *arguments, **options)
         if self._method == WATCH and sent.request:
             call._meridian_watch = Watch(sent.request, options.get("timeout"))
         elif type(call).__name__ == "_MultiThreadedRendezvous":
@@ -39,6 +38,7 @@ def patch_channel(module: Any) -> None:
         stub = getattr(module, f"_{kind}MultiCallable")
         wrap(stub, "__call__", "with_call", "future")(start_call)
     patch_streams(module)
+    grpc_timeout.patch_channel(module)
 
     @wrap(module, "_event_handler")
     def event_handler(original: Any, *arguments: Any) -> Any:
@@ -49,20 +49,12 @@ def patch_channel(module: Any) -> None:
 def patch_streams(module: Any) -> None:
     wrap(module._MultiThreadedRendezvous, "time_remaining")(time_remaining)
 
-    def expire(call: Any) -> None:
-        code = module.grpc.StatusCode.DEADLINE_EXCEEDED
-        call._call.cancel(code.value[0], DEADLINE_DETAILS)
-        module._abort(call._state, code, DEADLINE_DETAILS)
-
     @wrap(module._MultiThreadedRendezvous, "_next")
     def read(original: Any, self: Any) -> Any:
         watch = watch_of(self)
         if watch is None:
             activity.record(activity.OTHER_IO)
             return original(self)
-        with self._state.condition:
-            if watch.remaining() == 0 and self._state.code is None:
-                expire(self)
         reader.call = self
         try:
             message = original(self)
@@ -78,10 +70,7 @@ def patch_streams(module: Any) -> None:
             # The original wakes ten times a second, which would limit each jump to that.
             with watch.reading():
                 while not wait_complete_fn() and call._state.code is None:
-                    if watch.remaining() == 0:
-                        expire(call)
-                    else:
-                        wait_fn(timeout=watch.remaining())
+                    wait_fn(timeout=None)
         before = activity.current.activity
         try:
             with process.running():

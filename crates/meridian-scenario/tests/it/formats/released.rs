@@ -4,13 +4,14 @@
 use meridian_scenario::Scenario;
 
 /// Fields that no released file can set. With any other value, they fail the comparison.
-const ADDED_FIELDS: [&str; 6] = [
+const ADDED_FIELDS: [&str; 7] = [
     "headers: {},",
     "service: None,",
     "attempts: None,",
     "skip: None,",
     "adds: None,",
     "removes: None,",
+    "lasting: None,",
 ];
 
 /// The lines of a dump, without indentation. Some operations were an enum and are now text.
@@ -54,6 +55,11 @@ pub fn dump(mut scenario: Scenario) -> String {
     for status in 100..600 {
         let optional = format!("\nstatus: Some(\n{status},\n),");
         dump = dump.replace(&optional, &format!("\nstatus: {status},"));
+    }
+    // The same holds for the type of an import.
+    for name in ["New", "Existing"] {
+        let optional = format!("import_type: Some(\n{name},\n),");
+        dump = dump.replace(&optional, &format!("import_type: {name},"));
     }
     match keys.is_empty() {
         true => dump,

@@ -61,7 +61,9 @@ fn place(name: &str, effect: &str) -> &'static str {
         "link" => r#""link": {"from": "us-east-1", "to": "eu-west-1"}"#,
         "node" => r#""node": "eu-west-1/2""#,
         "region" => r#""region": "eu-west-1""#,
-        "calls" if effect == "short_pages" => r#""calls": {"region": "us-east-1"}"#,
+        "calls" if matches!(effect, "short_pages" | "break_stream" | "stall_stream") => {
+            r#""calls": {"region": "us-east-1"}"#
+        }
         "calls" => r#""calls": {"region": "us-east-1", "operation": "CreateKey"}"#,
         "keys" => r#""keys": {"region": "eu-west-1"}"#,
         _ => r#""everywhere": {}"#,

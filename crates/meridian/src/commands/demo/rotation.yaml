@@ -43,7 +43,7 @@ timeline:
   - {region: eu-west-1, call: {import: {key: key, material: 2, as: existing}}}
   - {region: ap-southeast-2, call: {import: {key: key, material: 2, as: existing}}}
   - show: key
-    say: Both replicas import M2. us-east-1 gets one confirmation and waits for the other.
+    say: Both replicas import M2. us-east-1 gets one acknowledgement and waits for the other.
     text: |
       us-east-1: primary, Enabled; M1 CURRENT here; M2 PENDING_MULTI_REGION_IMPORT_AND_ROTATION here
       eu-west-1: replica, Enabled; M1 CURRENT here; M2 PENDING_MULTI_REGION_IMPORT_AND_ROTATION here
@@ -58,7 +58,7 @@ timeline:
 
   - say: |
       4  The rotation, with ap-southeast-2 partitioned again
-      One request starts it. It takes effect when every region has confirmed it.
+      One request starts it. It takes effect when every region has acknowledged it.
   - {step: cut-again, for: 1m, fault: {region: ap-southeast-2, cut: {}}}
   - {region: us-east-1, call: {rotate: {key: key}}}
   - show: key

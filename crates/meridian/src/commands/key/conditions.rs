@@ -18,7 +18,7 @@ use crate::{activity, report};
 /// How often a wait for replication checks whether a fault blocks it.
 const FAULT_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-pub const WAITING_FOR_ACKNOWLEDGEMENTS: &str = "waiting for every region to confirm the import";
+pub const WAITING_FOR_ACKNOWLEDGEMENTS: &str = "waiting for every region to acknowledge the import";
 
 impl Spread<'_> {
     /// Waits for a condition. If that takes long, it prints `what` and the reason.

@@ -32,7 +32,8 @@ pub struct RotateArgs {
     /// First import this into every region: `random`, or a file of 32 bytes (China: 16)
     ///
     /// Only for keys with imported key material. Without this option, such a key rotates to its
-    /// pending key material.
+    /// pending key material. If a fault holds back an acknowledgement of that, the command waits
+    /// until --timeout, and fails at once without one.
     #[arg(long = "material", alias = "new-material", value_name = "random|FILE")]
     new_material: Option<MaterialSource>,
     /// Save the random key material to a new file that only you can read
@@ -162,9 +163,12 @@ async fn rotate(
     } else if let Some(pending) = pending(primary) {
         let is_done =
             |set: &KeySet| spread.no_acknowledgement_is_due(set, &pending.key_material_id);
-        spread
-            .wait_unless_blocked(WAITING_FOR_ACKNOWLEDGEMENTS, is_done, watch)
-            .await?;
+        let what = WAITING_FOR_ACKNOWLEDGEMENTS;
+        match args.wait.timeout {
+            Some(_) => spread.wait(what, is_done, watch).await?,
+            // A script without a timeout must not hang under a fault.
+            None => spread.wait_unless_blocked(what, is_done, watch).await?,
+        }
     }
     key_writes::start_rotation(key, old).await?;
     console.say(format!("{}  rotation accepted", key.primary().name()));

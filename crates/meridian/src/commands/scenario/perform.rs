@@ -50,6 +50,9 @@ pub struct PerformArgs {
     /// Let the scenario's commands keep your real AWS credentials and config
     #[arg(long, conflicts_with = "simulate")]
     real_aws: bool,
+    /// Let time pass at once while the timeline, or the scenario's command, only waits
+    #[arg(long, conflicts_with_all = ["simulate", "endpoint"])]
+    skip_waits: bool,
     /// Random seed [default: the scenario's]
     #[arg(long, alias = "seed", value_name = "N")]
     #[arg(value_parser = whole(0..=u64::MAX))]
@@ -164,7 +167,7 @@ pub async fn run(
         }
         false => {
             // The estimate knows no seeded keys.
-            if options.seed_file.is_none() && scenario.drawn.is_none() {
+            if options.seed_file.is_none() && scenario.drawn.is_none() && !args.skip_waits {
                 announce(console, scenario);
             }
             live(console, scenario, options.seed_file.clone(), args).await?
@@ -314,6 +317,9 @@ async fn live(
     plan.scenario.seed = args.random_seed.unwrap_or(scenario.seed);
     plan.app.regions = args.cluster.region_names();
     plan.app.shows_service_output = args.verbose;
+    if args.skip_waits {
+        plan.skip_all_waits()?;
+    }
     plan.app.real_aws = args.real_aws;
     plan.app.capture_output = args.report.is_some();
     let printer = printer(console, Some(scenario), Steps::All);
@@ -324,6 +330,11 @@ async fn live(
     if result.status() == Status::Interrupted {
         return Err(Interrupted.into());
     }
+    result
+        .application
+        .unresolved_wait_lines()
+        .iter()
+        .for_each(|it| console.say(it));
     // The scenario's own calls are not counted, so only an application's can be missing.
     for warning in result.warnings().filter(|_| result.exit.is_some()) {
         console.say(format!("warning: {warning}"));

@@ -55,7 +55,7 @@ pub fn print(console: Console, outcome: &ScenarioResult, has_service: bool, verb
 pub fn reasons(unmet: &[String]) -> String {
     const SHOWN: usize = 10;
     let unmet = without_repeats(unmet.iter().cloned());
-    let first = unmet[..unmet.len().min(SHOWN)].join("; ");
+    let first = unmet[..unmet.len().min(SHOWN)].join(";\n  ");
     match unmet.len().saturating_sub(SHOWN) {
         0 => first,
         more => format!("{first}; and {more} more"),

@@ -22,6 +22,7 @@ fn run(run: &Run) -> Value {
         "command_exit_code": result.exit.map(Exit::code),
         "no_calls_causes": result.no_calls_causes(),
         "missing_keys": result.missing_keys(),
+        "unresolved_waits": result.application.unresolved_waits(),
         "time": result.time,
         "faults": result.faults,
         "gaps": result.gaps,

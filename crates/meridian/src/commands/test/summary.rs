@@ -122,7 +122,10 @@ fn notes(run: &Run) -> String {
         true => lines,
         false => format!("\n{title} under {}:\n\n{lines}", run.name),
     };
-    section("Faults", faults.collect())
+    let waits = run.result.application.unresolved_waits().into_iter();
+    let waits = waits.map(|it| format!("- {}\n", with_code(&it.text())));
+    section("Unresolved waits", waits.collect())
+        + &section("Faults", faults.collect())
         + &section("Seen instead of a KMS request", causes.collect())
         + &section("Not checked", gaps.collect())
         + &section("Warnings", warnings.collect())

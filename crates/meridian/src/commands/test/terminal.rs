@@ -37,6 +37,9 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
             bad(&format!("{subject} fails"))
         ),
     });
+    for line in application.unresolved_wait_lines() {
+        console.say(meridian_escape::terminal(&line));
+    }
     if let Some(service) = service {
         service_output::print(console, service, result.output.as_deref());
     }
@@ -45,7 +48,12 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
     if result.no_calls_causes().is_empty() {
         let (answered, requests) = (application.answered, application.requests);
         let requests = counted(requests, "request");
-        if shows_requests {
+        if application.requests == 0 && application.streams() > 0 {
+            console.say(format!(
+                "it opened {}, and sent no other request",
+                counted(application.streams(), "stream")
+            ));
+        } else if shows_requests {
             console.say(format!("{answered} of {requests} succeeded"));
         }
     } else if service.is_none_or(|it| it.failure.is_none()) {
@@ -86,13 +94,14 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
         .iter()
         .filter(|it| shows_requests && it.warning.is_none())
     {
-        let (fault, attempts) = (
-            &fault.fault,
-            counted(fault.counts.affected_attempts, "attempt"),
-        );
-        console.say(format!(
-            "the fault `{fault}` affected {attempts} (each SDK retry of a request is an attempt)"
-        ));
+        let (fault, counts) = (&fault.fault, fault.counts);
+        console.say(match (counts.affected_attempts, counts.prolonged_waits) {
+            (0, waits @ 1..) => format!("the fault `{fault}` prolonged {}", counted(waits, "wait")),
+            (attempts, _) => format!(
+                "the fault `{fault}` affected {} (each SDK retry of a request is an attempt)",
+                counted(attempts, "attempt")
+            ),
+        });
     }
     result.gaps.lines().iter().for_each(|it| console.say(it));
     for warning in &result.setup_warnings {

@@ -60,6 +60,14 @@ pub fn banner(
             .map(|(name, value)| format!("{name}={}", meridian_escape::shell(value)));
         lines.push(format!("export {}", words.collect::<Vec<_>>().join(" ")));
     }
+    lines.push(dim(
+        "# for gRPC clients; `meridian proto` writes the .proto files",
+    ));
+    let target = cluster.front_door().to_string();
+    lines.push(format!(
+        "export MERIDIAN_GRPC_TARGET={}",
+        meridian_escape::shell(&target)
+    ));
     if !front_door.ends_with(":4599") {
         lines.push(dim("# for the meridian commands"));
         let endpoint = meridian_escape::shell(&front_door);

@@ -96,6 +96,7 @@ fn region() -> (TestRegion, String) {
     .unwrap();
     us.pass_days(3);
     us.caller.client = ClientInfo {
+        timeout_ms: None,
         address: "::ffff:192.0.2.7".parse().ok(),
         port: None,
         user_agent: Some("shop/1.0".into()),

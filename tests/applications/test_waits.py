@@ -115,6 +115,33 @@ def test_the_run_ends_with_the_command():
     assert run["application"]["ended_ms"] >= wait["ended_ms"] >= 300_000
 
 
+STREAM = "client.watch('eu-west-1', key, timeout={}, wait_for_key=True)".format
+STREAM_ENDINGS = {
+    "reads again after its deadline": (
+        f"try: list({STREAM(60)})\nexcept Exception: next({STREAM(60)})",
+        ["gave_up"],
+    ),
+    "polls with streams": (f"for _ in range(5): next({STREAM(60)}); time.sleep(1)", ["gave_up"]),
+    "leaves its stream open": (
+        f"states = {STREAM(900)}\nany(it.key_state == 'Enabled' for it in states); time.sleep(3)",
+        [],
+    ),
+    "reads after its deadline": (
+        f"states = {STREAM(3)}\ntime.sleep(5); next(states); exit(0)",
+        ["deadline_exceeded"],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", STREAM_ENDINGS)
+def test_only_a_wait_without_a_new_state_is_unresolved(case):
+    source, ends = STREAM_ENDINGS[case]
+    command = program(f"{REPLICATE}{WATCH}{source}\nexit(1)")
+    flags = (*SAME_ACCOUNT, SLOW_REPLICAS, "--skip-waits")
+    run = result_of(*flags, *command, variables=HELPERS, code=1)
+    assert [it["end"] for it in run["unresolved_waits"]] == ends
+
+
 def test_a_manual_skip_expires_no_deadline():
     source = """
 import subprocess

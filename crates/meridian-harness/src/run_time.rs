@@ -32,9 +32,9 @@ pub struct RunTime {
 impl RunTime {
     /// For a run that skips waits.
     pub(crate) fn count_unskipped(&mut self, application: &Application) {
-        // A poll takes some real time however long its pause is.
+        // A poll or a new stream takes some real time however long its pause is.
         let waits = application.waits.iter().map(|it| &it.wait);
-        let waits = waits.filter(|it| it.is_stream() || it.skipped_ms == 0);
+        let waits = waits.filter(|it| it.is_stream() && it.requests == 1 || it.skipped_ms == 0);
         let real_ms = waits.map(|it| {
             it.duration_ms()
                 .unsigned_abs()
@@ -79,7 +79,8 @@ impl RunTime {
         }
         if self.skipped_for_streams_ms > 0 {
             let what = format!(
-                "timeouts other than gRPC deadlines were not tested: the cluster skipped {} while the \
+                "the program's sleeps and timeouts were not tested, except the deadline of each \
+                 stream: the cluster skipped {} while the \
                  program waited on a stream, and its clock did not move",
                 show(self.skipped_for_streams_ms)
             );

@@ -155,7 +155,7 @@ impl Rule {
             ),
             Rule::NoDeadline => (
                 "no-deadline",
-                "A stream can go silent without an error: give it a gRPC deadline, and open it again when that expires.",
+                "A stream can go silent without an error: give it a gRPC deadline, and open it again when that expires. The hunt cannot see a long timer of your own.",
             ),
             Rule::MissedState => (
                 "missed-state",

@@ -123,6 +123,7 @@ def through_nginx(cluster, tmp_path_factory):
     modules = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
     config.write_text(f"""
         daemon off; master_process off; pid {directory}/pid;
+        {"user root root;" if os.geteuid() == 0 else ""}
         events {{}}
         http {{
             access_log off; {" ".join(f"{it}_temp_path {directory};" for it in modules)}

@@ -36,7 +36,8 @@ pub(super) fn summaries(mut waits: Vec<Wait>, last_work_ms: i64) -> Vec<WaitSumm
         let is_last_for_key = last_start_ms[&(wait.key, wait.region.clone())] <= wait.ended_ms;
         // A program may read a key at rest many times, or leave a stream open, and go on.
         let has_gone_on = match wait.end {
-            WaitEnd::DeadlineExceeded | WaitEnd::Failed => false,
+            WaitEnd::DeadlineExceeded => false,
+            WaitEnd::Failed => last_work_ms >= wait.ended_ms,
             WaitEnd::Answered | WaitEnd::GaveUp => last_work_ms > wait.ended_ms,
             WaitEnd::Open => last_work_ms + 1_000 > wait.ended_ms,
         };
@@ -127,7 +128,7 @@ fn advice(wait: &Wait) -> Option<String> {
             show(ms)
         ),
         Some(ms) => format!(
-            "That is longer than the {} that AWS's users report.",
+            "It waited longer than the {} that AWS's users report.",
             show(ms)
         ),
         None => "On AWS a change usually arrives within seconds, but can take minutes.".to_owned(),

@@ -12,6 +12,7 @@ use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::HistoryEvent;
 use meridian_judge::wait::{Wait, WaitCause, WaitEnd};
 use meridian_kms::{Caller, Operation};
+use meridian_proto::v1::KeySetState;
 
 use crate::faults::active_faults::ActiveFaults;
 use crate::recorder::agreed::AgreedRegion;
@@ -35,7 +36,7 @@ pub(super) struct Waits {
     polls: Vec<polls::Poll>,
     streams: BTreeMap<u64, streams::Stream>,
     streams_opened: u64,
-    /// Streams that ended without a new answer. The next one for the same key continues the wait.
+    /// Streams that ended before their key changed. The next one for the same key continues the wait.
     ended_streams: Vec<OpenWait>,
 }
 
@@ -53,6 +54,8 @@ struct OpenWait {
     cluster: ClusterFacts,
     /// That of its last answer.
     explanation: Option<Explanation>,
+    /// The last message of its streams, and when that first arrived by the client's clock.
+    last_state: Option<(Box<KeySetState>, i64)>,
 }
 
 /// Meridian's own clients explain their waits themselves.
@@ -111,6 +114,7 @@ impl WaitLog<'_> {
             skipped_at_start: self.waits.faults.clock.jumped(),
             cluster: ClusterFacts::default(),
             explanation: None,
+            last_state: None,
         }
     }
 

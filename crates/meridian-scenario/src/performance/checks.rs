@@ -92,7 +92,13 @@ impl Performance {
     /// At the time limit: keeps the actual values of the conditions that steps still wait for.
     pub(super) fn note_unmet_conditions(&mut self, now_ms: i64, view: &View) {
         for look in std::mem::take(&mut self.looks) {
-            self.note_actual(&look, now_ms, view);
+            match look.true_since_ms {
+                Some(_) => self
+                    .record_mut(look.record)
+                    .cause
+                    .push("It was still true when `time_limit` ended the run.".into()),
+                None => self.note_actual(&look, now_ms, view),
+            }
         }
         let waited_ms = self.since_zero(now_ms);
         for (index, (step, progress)) in self

@@ -47,7 +47,9 @@ def patch_calls(module: Any) -> None:
                 return await original(self)
             finally:
                 current.activity = OTHER_IO
+        has_expired = watch.remaining() == 0
         with watch.reading():
             message = await original(self)
         watch.received += 1
-        return message
+        # After its deadline, gRPC discards the messages that have not been read.
+        return await self._read() if has_expired and message is not module.cygrpc.EOF else message

@@ -55,13 +55,14 @@ def patch_streams(module: Any) -> None:
         if watch is None:
             activity.record(activity.OTHER_IO)
             return original(self)
-        reader.call = self
+        reader.call, has_expired = self, watch.remaining() == 0
         try:
             message = original(self)
         finally:
             reader.call = None
         watch.received += 1
-        return message
+        # After its deadline, gRPC discards the messages that have not been read.
+        return self._next() if has_expired else message
 
     @wrap(module._common, "wait")
     def wait(original: Any, wait_fn: Any, wait_complete_fn: Any, *rest: Any, **options: Any) -> Any:

@@ -155,7 +155,8 @@ impl Poll {
         if !self.has_repeated || self.open.wait.requests < POLL_COUNT {
             return None;
         }
-        if self.times >= POLL_COUNT || self.open.wait.error.is_some() {
+        let is_unfinished = self.times > 1 && self.open.cause().ends_by_itself;
+        if is_unfinished || self.times >= POLL_COUNT || self.open.wait.error.is_some() {
             self.open.wait.end = WaitEnd::GaveUp;
         }
         let wait = self.open.finish();

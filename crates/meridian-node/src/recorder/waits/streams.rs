@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use meridian_api::{CallError, OutcomeSlot};
-use meridian_judge::wait::{Wait, WaitEnd};
+use meridian_judge::wait::{POLL_COUNT, Wait, WaitEnd};
 use meridian_kms::{Caller, KmsArn, RegionName, WATCH_KEY_SET};
 use meridian_proto::v1::KeySetState;
 
@@ -15,6 +15,7 @@ pub(super) struct Stream {
     open: OpenWait,
     /// By the client's clock, which `meridian clock skip` does not move.
     last_message_ms: Option<i64>,
+    has_seen_change: bool,
     /// From then on, a client that cancels the stream does so because of its deadline.
     deadline: Option<Instant>,
     outcome: OutcomeSlot,
@@ -33,6 +34,13 @@ fn earliest_expiry(timeout: Duration) -> Instant {
     Instant::now() + (timeout - tolerance)
 }
 
+impl Stream {
+    fn has_expired(&self) -> bool {
+        // real time: the client's own timer.
+        self.deadline.is_some_and(|it| it <= Instant::now())
+    }
+}
+
 impl Recorder {
     /// Nothing unless the waits of this caller are recorded.
     pub fn begin_stream(
@@ -43,10 +51,16 @@ impl Recorder {
         outcome: &OutcomeSlot,
     ) -> Option<RecordedStream> {
         let mut state = self.state();
-        let log = state.wait_log().filter(|_| is_application(caller))?;
+        let mut log = state.wait_log().filter(|_| is_application(caller))?;
         let is_same = |it: &OpenWait| {
             it.wait.region == region.as_str() && it.wait.key_name.as_deref() == Some(key_name)
         };
+        // A new stream can arrive before the cancellation of the one that it replaces.
+        let is_replaced = |_: &u64, it: &mut Stream| is_same(&it.open) && it.has_expired();
+        let replaced = log.waits.streams.extract_if(.., is_replaced).next();
+        if let Some((_, stream)) = replaced {
+            log.end_stream(stream, WaitEnd::DeadlineExceeded, None);
+        }
         let mut open = match log.waits.ended_streams.iter().position(is_same) {
             Some(index) => log.waits.ended_streams.remove(index),
             None => log.begin(Wait {
@@ -70,6 +84,7 @@ impl Recorder {
         let stream = Stream {
             open,
             last_message_ms: None,
+            has_seen_change: false,
             deadline: timeout.map(earliest_expiry),
             outcome: outcome.clone(),
         };
@@ -102,7 +117,12 @@ impl RecordedStream {
                     stream.open.add_prolonging_faults();
                 }
                 log.extend(&mut stream.open);
-                stream.last_message_ms = Some(log.waits.faults.clock.client_now_ms());
+                let now_ms = log.waits.faults.clock.client_now_ms();
+                (stream.last_message_ms, stream.has_seen_change) = (Some(now_ms), !is_first);
+                let last_state = &mut stream.open.last_state;
+                if last_state.as_ref().is_none_or(|it| *it.0 != *state) {
+                    *last_state = Some((Box::new(state.clone()), now_ms));
+                }
                 log.waits.streams.insert(self.number, stream);
             }
             Err(CallError::DeadlineExceeded) => {
@@ -147,17 +167,30 @@ impl WaitLog<'_> {
     }
 
     /// gRPC does not say why a client closes a stream.
-    fn close_stream(&mut self, stream: Stream, otherwise: WaitEnd) {
-        let idle_ms = stream
-            .last_message_ms
-            .map(|it| self.waits.faults.clock.client_now_ms() - it);
-        // real time: the client's own timer.
-        let end = if stream.deadline.is_some_and(|it| it <= Instant::now()) {
-            WaitEnd::DeadlineExceeded
-        } else if idle_ms.is_some_and(|it| it < REACTION_MS) {
-            WaitEnd::Answered
-        } else {
-            otherwise
+    fn close_stream(&mut self, mut stream: Stream, otherwise: WaitEnd) {
+        if stream.has_expired() {
+            return self.end_stream(stream, WaitEnd::DeadlineExceeded, None);
+        }
+        let open = &mut stream.open;
+        let is_stalled = stream
+            .outcome
+            .get()
+            .is_some_and(|it| it.explanation.is_some());
+        if stream.has_seen_change && !is_stalled && !open.cause().is_pending {
+            // Many clients leave the stream open once the key has come to rest.
+            (open.wait.end, open.wait.error) = (WaitEnd::Answered, None);
+            return self.write([stream.open.finish()]);
+        }
+        // As with reads, it takes several streams with the same state to make a poll.
+        let is_single_read = open.wait.end == WaitEnd::Answered && open.wait.requests < POLL_COUNT;
+        let answered_ms = match is_single_read {
+            true => stream.last_message_ms,
+            false => open.last_state.as_ref().map(|it| it.1),
+        };
+        let now_ms = self.waits.faults.clock.client_now_ms();
+        let end = match answered_ms {
+            Some(ms) if now_ms - ms < REACTION_MS => WaitEnd::Answered,
+            _ => otherwise,
         };
         self.end_stream(stream, end, None);
     }
@@ -167,7 +200,7 @@ impl WaitLog<'_> {
         self.extend(&mut open);
         (open.wait.end, open.wait.error) = (end, error.map(str::to_owned));
         open.explanation = stream.outcome.get().and_then(|it| it.explanation);
-        if end == WaitEnd::Answered {
+        if end == WaitEnd::Answered && (stream.has_seen_change || !open.cause().is_pending) {
             return self.write([open.finish()]);
         }
         self.waits.ended_streams.push(open);

@@ -99,3 +99,11 @@ for profile in (None, "default"):
 """
     run = result_of("--test-secret=x7Qp", "--", sys.executable, "-c", source)
     assert "--test-secret x7Qp" in run["again"]
+
+
+def test_the_hints_fit_the_settings_of_the_project(tmp_path):
+    compose = "image: nsmithuk/local-kms\nenvironment: [KMS_ACCOUNT_ID=123456789012]"
+    (tmp_path / "compose.yml").write_text(compose)
+    (tmp_path / ".env").write_text("KMS_KEY=a\nDYNAMODB_ENDPOINT=http://localhost:8000")
+    [cause] = causes(tmp_path, "--", "true")
+    assert "--default-account 123456789012" in cause

@@ -99,17 +99,17 @@ def test_an_unfinished_hunt_prints_the_command_that_completes_it(tmp_path):
     command = ("--only", "refused-calls", "--", sys.executable, "app.py")
     printed = project.hunt("--budget", "1ms", *command, code=0)["printed"]
     assert "plan: 1 fault in about" in printed
-    summary, line = printed[printed.index("FAULTS") :].split("to complete it: ")
+    summary, line = printed[printed.index("not checked") :].split("to complete it: ")
     assert "the hunt is incomplete: 0 of 1 fault" in summary
     assert max(map(len, summary.splitlines())) <= 100
     assert "survives" in project.run(line, 0, shell=True).stderr
 
 
-def test_a_runner_without_a_plugin_is_named_and_does_not_survive(tmp_path):
+def test_a_runner_without_a_plugin_is_a_gap(tmp_path):
     tests = "import unittest\nclass A(unittest.TestCase):\n    def test_a(self): kms.list_keys()"
     project = Project.of_files(tmp_path, {"test_app.py": PRELUDE + tests})
     hunt = project.hunt("--only", "refused-calls", "--", sys.executable, "-m", "unittest", code=0)
-    assert hunt["status"] == "incomplete"
+    assert hunt["complete"] and "unittest has no plugin" in hunt["gaps"][0]["what"]
     assert "unittest has no plugin" in hunt["notes"][0]
 
 

@@ -144,4 +144,4 @@ def test_a_runner_in_which_no_plugin_loads_is_named_by_its_command(tmp_path):
     (tmp_path / "deno").chmod(0o700)
     hunt = project.hunt("--only", "refused-calls", "--", "./deno", "test", code=0)
     assert "deno test has no plugin" in hunt["printed"]
-    assert hunt["status"] == "incomplete"
+    assert hunt["complete"] and "deno test has no plugin" in hunt["gaps"][0]["what"]

@@ -51,6 +51,9 @@ pub struct Application {
     pub faults: Vec<FaultImpact>,
     /// Requests that were not answered at once, in the order in which they began.
     pub refusals: Vec<Refusal>,
+    /// When the last request began, if it failed for good.
+    #[serde(skip)]
+    pub last_failure_ms: Option<i64>,
     /// The requests that failed or returned old data, grouped by cause. The worst come first.
     pub causes: Vec<CauseSummary>,
     /// What would be lost with a region, for each region with which something would.
@@ -111,6 +114,13 @@ pub struct Refusal {
 }
 
 impl Application {
+    /// The last request, if a fault has made it fail.
+    pub fn last_injected_failure(&self) -> Option<&Refusal> {
+        self.refusals.last().filter(|it| {
+            Some(it.at_ms) == self.last_failure_ms && !it.explanation.faults.is_empty()
+        })
+    }
+
     /// The waits that a failed run starts with: the last few, and those for a pending change first.
     pub fn unresolved_waits(&self) -> Vec<&WaitSummary> {
         const SHOWN_MAX: usize = 3;

@@ -91,7 +91,12 @@ impl ServiceResult {
         }
         let failed = result.probes - result.succeeded;
         result.excused = failed.min(result.outages.iter().map(|it| it.excused).sum());
-        let has_failed = failed > result.excused || result.failure.is_some();
+        // An error of KMS explains a failed restart, whatever the load.
+        let is_explained = result
+            .outages
+            .iter()
+            .any(|it| it.restart_cause(seen).is_some());
+        let has_failed = !is_explained && (failed > result.excused || result.failure.is_some());
         if let Some(evidence) = seen.overload.as_ref().filter(|_| has_failed) {
             result.gaps.add(
                 format!("whether the failures are the service's own: this machine was overloaded, with {evidence}"),
@@ -186,6 +191,7 @@ impl ServiceResult {
             0 if self.has_started_in_outage() => {
                 "once ready, it sent no request to a region that was down".into()
             }
+            0 if self.failure.is_some() => return None,
             0 => "no outage hit a region that the service was using".into(),
             _ => format!(
                 "failed over in {} of {of} outages that affected it{}",
@@ -240,6 +246,11 @@ impl ServiceResult {
             }
             if let Some(cause) = &outage.cause {
                 add(outage.title(), cause.clone());
+            }
+        }
+        for (earlier, outage) in self.outages.iter().zip(self.outages.iter().skip(1)) {
+            if let Some(overlap) = outage.overlap_with(earlier) {
+                add(outage.title(), overlap);
             }
         }
         let outages = || seen.faults.iter().filter(|it| it.region.is_some());

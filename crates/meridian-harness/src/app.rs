@@ -11,7 +11,8 @@ pub(crate) mod env_var;
 pub(crate) mod isolate;
 pub(crate) mod moto;
 mod process;
-pub(crate) mod project_file;
+pub mod project_file;
+mod resource_limits;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,8 +23,9 @@ use crate::test_runner::Plugins;
 pub(crate) use capture::OutputTail;
 pub use env::{AppEnv, grpc_target};
 pub use env_var::env_var;
-pub(crate) use process::run_process;
-pub use process::{Exit, Output, original_limits, run_shell, spawn};
+pub use process::{Exit, Output, run_shell};
+pub(crate) use process::{run_process, unread_input_warning};
+pub use resource_limits::{original_limits, spawn};
 
 /// How the application is run.
 #[derive(Clone, Default)]
@@ -36,6 +38,8 @@ pub struct AppOptions {
     pub role: Option<String>,
     /// The regions that the user has asked for, if any. The default region is one of them.
     pub regions: Vec<String>,
+    /// Leave the variables for the default region as the user has them.
+    pub no_default_region: bool,
     /// Reset the cluster between the tests of a pytest run.
     pub isolate_tests: bool,
     /// The secret access key of the test credentials, if it is not `test`.

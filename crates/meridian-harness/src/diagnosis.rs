@@ -9,6 +9,7 @@ use std::path::Path;
 use meridian_escape::terminal;
 use meridian_kms::RegionName;
 
+use crate::app::AppEnv;
 use crate::app::launchers::Launchers;
 use crate::plan::{Plan, Target};
 use crate::result::RunResult;
@@ -46,6 +47,34 @@ pub(crate) fn diagnose(
     }
     if result.service.is_none() {
         result.gaps.add_all(&launchers.gaps());
+        if let (None, Some(last)) = (
+            result.command_failure(),
+            result.application.last_injected_failure(),
+        ) {
+            result.gaps.add(
+                format!("whether the command finished its work: its last request, {} in {}, failed and was not repeated", last.operation, last.region),
+                "exit with a code other than 0 after such an error, or add --limit 'succeeded 100%'",
+            );
+        }
+    }
+}
+
+impl RunResult {
+    /// The default region that Meridian has supplied, if it got every request and failed some.
+    pub fn failed_default_region<'a>(&self, plan: &'a Plan) -> Option<&'a String> {
+        let application = &self.application;
+        // The SDKs with a plugin prefer the region that a program gives them.
+        let may_override = self.traffic.plugin_variable.is_none()
+            && !plan.app.no_default_region
+            && !AppEnv::user_has_region();
+        plan.scenario.topology.regions.first().filter(|region| {
+            may_override
+                && application.answered < application.requests
+                && application
+                    .operations
+                    .iter()
+                    .all(|it| it.region == **region)
+        })
     }
 }
 
@@ -90,7 +119,7 @@ impl Diagnosis<'_> {
         ));
         match &self.failure {
             Some(failure) => causes.push(format!(
-                "the command {failure} before it sent a KMS request here: see its output"
+                "the command {failure} before it sent a KMS request here: see its output, and note that its standard input is closed"
             )),
             None => causes.extend(self.launchers.cache_hint()),
         }

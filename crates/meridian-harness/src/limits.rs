@@ -113,7 +113,10 @@ fn service_failure(limit: &LimitKind, service: &ServiceResult) -> Option<String>
         LimitKind::FailsOverWithin(_)
             if service.affecting().next().is_none() && !service.has_started_in_outage() =>
         {
-            not_measured("no outage hit a region that the service was using")
+            not_measured(match service.failure {
+                Some(_) => "the service ended first",
+                None => "no outage hit a region that the service was using",
+            })
         }
         LimitKind::FailsOverWithin(most) => {
             let outage = service

@@ -18,7 +18,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::app::isolate::{has_loaded, inject_plugin};
 use crate::app::launchers::{Launchers, runners_without_plugin};
-use crate::app::{AppEnv, env_var, moto, original_limits};
+use crate::app::{AppEnv, env_var, moto, original_limits, unread_input_warning};
 use crate::clusters::{Clusters, Launcher, Member};
 use crate::connection::Connection;
 use crate::control::Control;
@@ -81,7 +81,12 @@ pub fn run<'a>(plan: &'a Plan, control: &'a Control) -> BoxFuture<'a, anyhow::Re
             faults: Arc::default(),
             launchers: Arc::new(Launchers::of(&plan.command)),
         };
-        for warning in runner.launchers.warnings() {
+        let mut warnings = runner.launchers.warnings();
+        if let Target::New(_) = plan.target {
+            warnings.extend(runner.launchers.terraform_states().back_up()?);
+            warnings.extend(unread_input_warning().filter(|_| !plan.command.is_empty()));
+        }
+        for warning in warnings {
             (control.on_event)(Event::Warning(&warning));
         }
         match &plan.target {
@@ -203,6 +208,7 @@ impl Runner<'_> {
         let start = Clusters::start(Launcher {
             settings: ClusterSettings {
                 request_listener: has_command.then(|| traffic.clone() as _),
+                spare_wrapping_keys: settings.spare_wrapping_keys.only_requested_sizes(),
                 ..settings.clone()
             },
             scenario: self.plan.scenario.clone(),
@@ -359,7 +365,10 @@ impl Runner<'_> {
     ) -> anyhow::Result<AppEnv> {
         let mut env = shared.env.clone();
         let (asked_for, scenario) = (&self.plan.app.regions, &self.plan.scenario);
-        if !scenario.keys.is_empty() {
+        if self.plan.app.no_default_region {
+            env.set
+                .retain(|name, _| !matches!(name.as_str(), "AWS_REGION" | "AWS_DEFAULT_REGION"));
+        } else if !scenario.keys.is_empty() {
             // In any other region, the application would not find the scenario's keys.
             env.set_default_region_among(&scenario.topology.regions);
         } else if !asked_for.is_empty() {

@@ -324,7 +324,15 @@ impl TracedRequest {
 
     /// Whether the same code sends the same request.
     pub fn repeats(&self, other: &TracedRequest) -> bool {
-        self.is_like(other) && self.stack == other.stack
+        self.is_like(other) && self.has_stack_of(other)
+    }
+
+    /// After an `await`, a stack of JavaScript lacks the callers that have only returned a promise. So a
+    /// retry can have fewer frames than the first request.
+    pub fn has_stack_of(&self, first: &TracedRequest) -> bool {
+        let mut frames = first.stack.iter();
+        (self.stack.first(), self.stack.last()) == (first.stack.first(), first.stack.last())
+            && self.stack.iter().all(|own| frames.any(|it| it == own))
     }
 
     /// Whether it is one of the calls that a fault counts until it begins.

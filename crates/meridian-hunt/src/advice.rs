@@ -20,6 +20,12 @@ pub fn advice(problem: &Problem, fault: Option<&TestFault>) -> &'static str {
     let has_waited = cause.is_some_and(|it| it.ends_by_itself);
     match (problem.cause.rule, problem.fatal.end()) {
         (Rule::Expiry, _) if fault.is_none() => RENEW_ALL_MATERIALS,
+        _ if problem.stops_at_error => {
+            "Pass the error on, or exit with a code other than 0, so that the caller knows that work is left."
+        }
+        _ if problem.needs_every_region => {
+            "This line calls each region of the key, so any outage breaks it: go on without the region that is down, if you can."
+        }
         _ if fault.is_some_and(is_longest_delay) => {
             "AWS's users report waits of this length: keep polling for at least as long."
         }

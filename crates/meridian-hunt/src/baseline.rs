@@ -8,12 +8,43 @@ use meridian_escape::terminal;
 use meridian_input::file::read_text;
 use meridian_input::limits::BASELINE_FILE;
 
+use crate::cause::Rule;
+use crate::finding::Finding;
+use crate::kind::Kind;
 use crate::report::{Report, Status};
 
-const HEADER: &str = "# Accepted findings of `meridian hunt`, format 1: one ID per line.";
+const HEADER_START: &str = "# Accepted findings of `meridian hunt`, format ";
+const BEFORE_RELEASE: &str = "rules of ";
+
+/// The major, minor and patch number.
+type Release = [u32; 3];
+
+/// That of a baseline which names none.
+const DEFAULT_RELEASE: Release = [0, 4, 0];
+
+/// The first release that could report a finding.
+fn first_release(finding: &Finding) -> Release {
+    match (finding.rule, finding.kind) {
+        (_, Some(Kind::Streams)) => [0, 5, 0],
+        _ if finding.waited.is_some() => [0, 5, 0],
+        (Rule::NoBackoff | Rule::StaleCache, _) | (Rule::Expiry, None) => [0, 4, 0],
+        _ => [0, 0, 0],
+    }
+}
+
+fn parse_release(text: &str) -> Option<Release> {
+    let numbers = text
+        .split([':', '-'])
+        .next()?
+        .split('.')
+        .map(|it| it.trim().parse().ok());
+    numbers.collect::<Option<Vec<u32>>>()?.try_into().ok()
+}
 
 #[derive(Debug, Default)]
 pub struct Baseline {
+    /// The release that last updated it. Nothing without a file.
+    release: Option<Release>,
     /// Each ID with its line, and with the lines of comments above it.
     entries: BTreeMap<String, String>,
 }
@@ -26,11 +57,23 @@ impl Baseline {
         baseline.with_context(|| format!("reading the baseline {}", path.display()))
     }
 
-    fn parse(text: &str) -> anyhow::Result<Baseline> {
+    pub(crate) fn parse(text: &str) -> anyhow::Result<Baseline> {
         let (mut entries, mut comments) = (BTreeMap::new(), String::new());
+        let mut release = DEFAULT_RELEASE;
         for (index, line) in text.replace("\r\n", "\n").split(['\n', '\r']).enumerate() {
             let line = line.trim();
-            if line.is_empty() || line == HEADER {
+            if let Some((_, text)) = line
+                .strip_prefix(HEADER_START)
+                .and_then(|it| it.split_once(BEFORE_RELEASE))
+            {
+                release = parse_release(text).with_context(|| {
+                    format!(
+                        "line {}: expected a release such as 0.5.0 after `{BEFORE_RELEASE}`",
+                        index + 1
+                    )
+                })?;
+            }
+            if line.is_empty() || line.starts_with(HEADER_START) {
                 continue;
             }
             comments += &format!("{line}\n");
@@ -55,10 +98,22 @@ impl Baseline {
             }
             entries.insert(id, std::mem::take(&mut comments));
         }
-        Ok(Baseline { entries })
+        Ok(Baseline {
+            release: Some(release),
+            entries,
+        })
     }
 
-    pub(crate) fn accepts(&self, id: &str) -> bool {
+    pub(crate) fn apply_to(&self, finding: &mut Finding) {
+        finding.accepted = finding
+            .aliases
+            .iter()
+            .chain([&finding.id])
+            .any(|it| self.accepts(it));
+        finding.newer_than_baseline = self.release.is_some_and(|it| it < first_release(finding));
+    }
+
+    fn accepts(&self, id: &str) -> bool {
         self.entries.contains_key(id)
     }
 
@@ -88,7 +143,11 @@ impl Baseline {
             let line = format!("{}  # {comment}\n", finding.id);
             entries.entry(finding.id.clone()).or_insert(line);
         }
-        format!("{HEADER}\n{}", entries.into_values().collect::<String>())
+        format!(
+            "{HEADER_START}6, {BEFORE_RELEASE}{}: one ID per line.\n{}",
+            env!("CARGO_PKG_VERSION"),
+            entries.into_values().collect::<String>()
+        )
     }
 }
 

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use meridian_harness::trace::Frame;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 /// The page to which advice links. Each rule's name is the anchor of a section.
 const GUIDE: &str = "docs/guide/resilient-clients.md";
 
 /// What is wrong with the application.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Rule {
     NoFailover,
     SlowFailover,

@@ -4,13 +4,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context;
 use meridian_analysis::WaitSummary;
 use meridian_harness::trace::{AttemptEnd, Frame, TracedRequest};
 use meridian_scenario::writing::write_test_faults;
 use meridian_scenario::{Scenario, Span};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::cause::Rule;
 use crate::kind::Kind;
@@ -19,17 +20,20 @@ use crate::race::KnownRace;
 /// Where the files of findings go by default, in the working directory.
 const DEFAULT_DIRECTORY: &str = ".meridian-hunt";
 
+/// A failure is not confirmed in real time if that takes this much longer.
+pub(crate) const REAL_TIME_MAX: Duration = Duration::from_secs(30);
+
 /// How many other failures of the same cause a finding lists.
 const ALSO_MAX: usize = 10;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Hash, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     Warning,
     Error,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Location {
     pub file: String,
     pub line: u32,
@@ -52,9 +56,11 @@ impl fmt::Display for Location {
     }
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Finding {
     pub id: String,
+    /// Findings with the same group are one bug. It is the ID of the first of them.
+    pub group: String,
     /// The IDs under which earlier releases reported it. Several findings can share one.
     pub aliases: BTreeSet<String>,
     pub severity: Severity,
@@ -80,7 +86,7 @@ pub struct Finding {
     pub wait: Option<WaitSummary>,
     /// The application's own error.
     pub failure: String,
-    pub advice: &'static str,
+    pub advice: String,
     pub link: String,
     /// Other lines or tests that fail for the same cause.
     pub also: Vec<String>,
@@ -88,6 +94,10 @@ pub struct Finding {
     pub sometimes: bool,
     /// The baseline has it.
     pub accepted: bool,
+    /// Its rule is newer than the baseline, so it does not fail the hunt.
+    pub newer_than_baseline: bool,
+    /// Skipped time may be the cause, because it was not repeated in real time.
+    pub rests_on_skipped_time: bool,
     /// The files with the command's output and with the scenario.
     pub output: PathBuf,
     pub scenario: PathBuf,
@@ -95,12 +105,18 @@ pub struct Finding {
     pub again: String,
     /// Only the name of the error's type makes it an error.
     pub rests_on_text: bool,
-    #[serde(skip)]
+    #[serde(rename = "internal_rule")]
     pub(crate) rule: Rule,
-    #[serde(skip)]
+    #[serde(rename = "internal_hides_cause")]
     pub(crate) hides_cause: bool,
+    #[serde(rename = "internal_stops_at_error")]
+    pub(crate) stops_at_error: bool,
+    #[serde(rename = "internal_needs_every_region")]
+    pub(crate) needs_every_region: bool,
+    #[serde(rename = "internal_group_key")]
+    pub(crate) group_key: u64,
     /// The application's outermost line on the path.
-    #[serde(skip)]
+    #[serde(rename = "internal_entry")]
     pub(crate) entry: Option<Location>,
 }
 
@@ -113,6 +129,15 @@ impl Finding {
         }
         match (self.kind, self.rule, self.sometimes) {
             (None, ..) => format!("without any fault, {}", self.failure),
+            _ if self.stops_at_error && self.test.is_none() => {
+                format!("stops at a KMS error, but exits with 0, if {name}")
+            }
+            _ if self.stops_at_error => {
+                format!("stops at a KMS error without reporting it if {name}")
+            }
+            _ if self.needs_every_region => {
+                format!("fails if any one of its regions is down, as when {name}")
+            }
             _ if self.hides_cause => format!("hides the cause of its error if {name}"),
             (_, Rule::NoBackoff, _) => format!("retries without a pause if {name}"),
             (_, Rule::StaleCache, _) => format!("still uses its cache if {name}"),
@@ -128,6 +153,16 @@ impl Finding {
             (_, _, true) => format!("sometimes fails if {name}"),
             (_, _, false) => format!("fails if {name}"),
         }
+    }
+
+    /// Whether it fails a hunt that fails from this severity on.
+    pub(crate) fn fails_on(&self, severity: Severity) -> bool {
+        self.severity >= severity && !self.accepted && !self.newer_than_baseline
+    }
+
+    /// One line below another finding of its group.
+    pub fn as_group_member(&self) -> String {
+        format!("{}, if {} [{}]", self.call(), self.name, self.id)
     }
 
     pub(crate) fn has_id(&self, id: &str) -> bool {
@@ -148,7 +183,7 @@ impl Finding {
 
     /// Whether the application passed on an error that it could not have avoided.
     pub fn is_giving_up(&self) -> bool {
-        self.rule == Rule::GivesUp && !self.hides_cause
+        self.rule == Rule::GivesUp && !self.hides_cause && !self.needs_every_region
     }
 
     /// The fatal call with its line, if that is known. Many callers can share that line.
@@ -165,7 +200,6 @@ impl Finding {
     /// Lists another failure of the same cause, if it is at a new line or in a new test.
     pub(crate) fn add_also(&mut self, other: &Finding) {
         self.aliases.extend(other.aliases.iter().cloned());
-        self.accepted |= other.accepted;
         let place = |it: &Finding| match (&it.location, &it.test) {
             (Some(location), _) => location.to_string(),
             (None, Some(test)) => test.clone(),
@@ -223,6 +257,10 @@ impl Finding {
                 "judged by the name of the error's type, which blames the key or the data".into(),
             ));
         }
+        if self.rests_on_skipped_time && self.severity == Severity::Error {
+            let seconds = REAL_TIME_MAX.as_secs();
+            details.push(("note", format!("not confirmed in real time, which would take over {seconds} s: the command below does that")));
+        }
         details.extend(self.also.iter().map(|it| ("also", it.clone())));
         details.push(("advice", self.full_advice()));
         details.push(("output", self.output.display().to_string()));
@@ -254,17 +292,26 @@ pub(crate) struct FindingFiles {
 }
 
 impl FindingFiles {
+    pub fn path_of(&self, name: &str) -> PathBuf {
+        self.directory
+            .as_deref()
+            .unwrap_or(Path::new(DEFAULT_DIRECTORY))
+            .join(name)
+    }
+
+    pub fn create_directory(&mut self) -> anyhow::Result<&Path> {
+        let directory = self.directory.clone().map_or_else(default_directory, Ok)?;
+        std::fs::create_dir_all(&directory)
+            .with_context(|| format!("writing {}", directory.display()))?;
+        Ok(self.directory.insert(directory))
+    }
+
     /// Writes a finding's scenario and output, and returns their paths.
     pub fn write(&mut self, scenario: &Scenario, output: &str) -> anyhow::Result<[PathBuf; 2]> {
-        let directory = match &self.directory {
-            Some(directory) => directory,
-            None => self.directory.insert(default_directory()?),
-        };
+        let directory = self.create_directory()?;
         let write = |extension: &str, text: &str| {
             let path = directory.join(&scenario.name).with_extension(extension);
-            let written =
-                std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, text));
-            written.with_context(|| format!("writing {}", path.display()))?;
+            std::fs::write(&path, text).with_context(|| format!("writing {}", path.display()))?;
             anyhow::Ok(path)
         };
         Ok([

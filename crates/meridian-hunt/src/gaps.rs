@@ -2,6 +2,8 @@
 
 use meridian_analysis::Gaps;
 use meridian_harness::races::LOOK_BACK_WRITES;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::kind::Kind;
 use crate::runner::Run;
@@ -16,6 +18,36 @@ pub struct Reason {
 
 const fn reason(text: &'static str, remedy: &'static str) -> Reason {
     Reason { text, remedy }
+}
+
+impl Serialize for Reason {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.text)
+    }
+}
+
+impl<'de> Deserialize<'de> for Reason {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Reason, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let lasting = [
+            UNSTABLE,
+            NOT_REPEATED,
+            NOT_REACHED,
+            TEST_TIMEOUT,
+            SKIPPED,
+            OUTLASTED,
+            UNNOTICED,
+        ];
+        lasting
+            .into_iter()
+            .find(|it| it.text == text)
+            .ok_or_else(|| D::Error::custom("unknown reason"))
+    }
+}
+
+/// Whether a continued hunt tries the fault.
+pub fn is_out_of_time(reason: Reason) -> bool {
+    reason.remedy == MORE_TIME
 }
 
 const MORE_TIME: &str = "raise --budget";
@@ -65,7 +97,7 @@ pub fn of_fault_free_run(run: &Run, suite: &Suite, kinds: &[Kind]) -> Gaps {
     {
         gaps.add(
             "a region that stops responding, because no plugin can trigger the client's timeout",
-            "hunt again with --only hung-calls",
+            "hunt again with --only hung-calls --budget 10m",
         );
     }
     if run.trace.exceeds_look_back && kinds.contains(&Kind::RareStaleness) {

@@ -1,6 +1,7 @@
 //! The kinds of faults, with all that planning and judging know about each.
 
-use serde::{Serialize, Serializer};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::cause::Rule;
 use InFixtures::{Always, InApplicationCode, Never};
@@ -239,5 +240,12 @@ impl Kind {
 impl Serialize for Kind {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(self.released_name().unwrap_or(self.name()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Kind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Kind, D::Error> {
+        Kind::from_name(&String::deserialize(deserializer)?)
+            .ok_or_else(|| D::Error::custom("unknown kind"))
     }
 }

@@ -11,9 +11,12 @@ mod advice;
 mod baseline;
 mod cause;
 mod describe;
+mod error_line;
 mod finding;
 mod gaps;
+mod group;
 mod kind;
+mod merging;
 mod plan;
 mod race;
 #[cfg(any(test, debug_assertions))]
@@ -21,8 +24,10 @@ mod recorded;
 mod report;
 mod rules;
 mod runner;
+mod saved;
 mod schedule;
 mod search;
+mod source_hashes;
 mod suite;
 mod verdict;
 

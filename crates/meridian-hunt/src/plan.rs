@@ -9,10 +9,12 @@ use meridian_harness::trace::{Client, Trace, TracedRequest};
 use meridian_kms::Operation;
 use meridian_scenario::test_fault::OperatorAction;
 use meridian_scenario::{TestEffect, TestFault};
+use serde::{Deserialize, Serialize};
 
 use crate::finding::Severity;
 use crate::gaps::Reason;
 use crate::kind::{Kind, OnFailure};
+use crate::merging::{ErrorAtPath, Reactions};
 use crate::race::KnownRace;
 use crate::rules::network::{long_outage, outage};
 use crate::rules::{self, THROTTLED, Variant};
@@ -31,7 +33,7 @@ const SECOND_KINDS: [Kind; 5] = [
 const SECONDARY_PRIORITY: u8 = 3;
 
 /// A fault at a call, which any one of the equivalent cases of its test function can try.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Candidate {
     pub kind: Kind,
     /// The kind of each fault of a placement, which says what it means. They differ from `kind` for
@@ -63,10 +65,16 @@ pub struct Candidate {
     pub tested_races: BTreeSet<u64>,
     /// The hunt is incomplete if the fault changes no answer.
     pub is_required: bool,
+    /// Set if it can be merged with other errors at its call path.
+    pub error: Option<ErrorAtPath>,
+    /// No such error has been tried there yet, so one run should have only one of them.
+    pub is_first_error: bool,
+    /// Equal for one second fault at a call path to which different tests or lasting errors lead.
+    pub follow_up: Option<u64>,
 }
 
 /// A candidate in one test.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Placement {
     /// Two for a second fault, and otherwise one.
     pub faults: Vec<TestFault>,
@@ -74,7 +82,7 @@ pub struct Placement {
     pub is_exclusive: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     Waiting,
     Running,
@@ -84,6 +92,8 @@ pub enum State {
     /// It was planned from another fault's run, and its call did not come again. Or another test has
     /// shown what its path does.
     Dropped,
+    /// Its client treats it like an error that was tried at its call path.
+    Merged,
 }
 
 impl Placement {
@@ -92,6 +102,7 @@ impl Placement {
     }
 }
 
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Plan {
     pub candidates: Vec<Candidate>,
     pub kinds: Vec<Kind>,
@@ -101,6 +112,7 @@ pub struct Plan {
     pub waiters: BTreeSet<u64>,
     /// The sites of those that could not get the longest delay.
     pub untried_waiters: BTreeSet<Site>,
+    pub reactions: Reactions,
     index: BTreeMap<u64, usize>,
     /// The faults at lines, and those on paths, that some candidate has.
     covered: BTreeSet<u64>,
@@ -114,6 +126,7 @@ impl Plan {
             races: Vec::new(),
             waiters: BTreeSet::new(),
             untried_waiters: BTreeSet::new(),
+            reactions: Reactions::default(),
             index: BTreeMap::new(),
             covered: BTreeSet::new(),
         };
@@ -240,6 +253,21 @@ impl Plan {
         };
         // One line can write twice, for different readers.
         let key = variant.race.as_ref().map_or(key, |it| hash((key, it.id)));
+        let is_lasting_error =
+            first.is_none() && fault_kind.properties().on_failure == OnFailure::Outage;
+        let error = (is_lasting_error && !variant.fault.is_timed_outage())
+            .then(|| ErrorAtPath::new(kind, &variant.fault, call, suite));
+        let unless_error = first_kind.filter(|it| it.properties().on_failure != OnFailure::Outage);
+        let follow_up = first.map(|it| {
+            hash((
+                unless_error,
+                &it.operation,
+                &variant.label,
+                &call.site,
+                shape(request),
+                variant.race.as_ref().map(|it| &it.request.operation),
+            ))
+        });
         let placement = Placement {
             is_exclusive: request.scope.shared
                 || request.scope.test.is_none()
@@ -262,9 +290,8 @@ impl Plan {
             Kind::RegionsDown if suite.spare_regions(request).is_empty() => 2,
             _ => u8::from(!kind.properties().is_targeted),
         };
-        let can_share = first.is_none()
-            && fault_kind.properties().on_failure == OnFailure::Outage
-            && suite.spare_regions(request).is_empty();
+        let can_share = is_lasting_error && suite.spare_regions(request).is_empty()
+            || kind == Kind::RareStaleness && variant.race.is_some();
         let mut is_repeat = |place| u8::from(!self.covered.insert(hash((place, tier))));
         let repeats = is_repeat(at_line) + is_repeat(on_path);
         self.candidates.push(Candidate {
@@ -291,6 +318,9 @@ impl Plan {
             race: variant.race,
             tested_races: BTreeSet::new(),
             is_required: !variant.is_rare,
+            error,
+            is_first_error: false,
+            follow_up,
         });
     }
 
@@ -360,8 +390,9 @@ impl Plan {
             }
             _ => {}
         }
-        for new in calls.filter(|it| it.request.shares_faults_with(trigger) && !suite.has_seen(it))
-        {
+        for new in calls.filter(|it| {
+            it.request.shares_faults_with(trigger) && !suite.has_seen(it) && !is_resumed_retry(it)
+        }) {
             for second in SECOND_KINDS {
                 // The first variant is enough here.
                 if let Some(mut variant) = rules::variants(second, new, suite).into_iter().next() {
@@ -374,6 +405,31 @@ impl Plan {
                         suite,
                     );
                 }
+            }
+        }
+    }
+
+    /// Takes out the waiting errors whose reaction is already known.
+    pub fn merge_errors(&mut self) {
+        let survived = self
+            .candidates
+            .iter()
+            .filter(|it| it.state == State::Survived);
+        let follow_ups: BTreeSet<u64> = survived.filter_map(|it| it.follow_up).collect();
+        for candidate in self
+            .candidates
+            .iter_mut()
+            .filter(|it| it.state == State::Waiting)
+        {
+            candidate.is_first_error = candidate
+                .error
+                .is_some_and(|it| !self.reactions.has_path_of(it));
+            if candidate.error.is_some_and(|it| self.reactions.imply(it))
+                || candidate
+                    .follow_up
+                    .is_some_and(|it| follow_ups.contains(&it))
+            {
+                candidate.state = State::Merged;
             }
         }
     }
@@ -429,6 +485,14 @@ fn outlasts_test(fault: &TestFault, call: &Call<'_>) -> bool {
 fn creates_key(call: &Call<'_>) -> bool {
     let mut own = call.earlier.iter().filter(|it| !it.scope.shared);
     own.any(|it| it.kms_operation() == Some(Operation::CreateKey) && it.key == call.request.key)
+}
+
+/// Whether a call only looks new, because its stack has lost frames since the first attempt.
+fn is_resumed_retry(call: &Call<'_>) -> bool {
+    let request = call.request;
+    call.earlier
+        .iter()
+        .any(|it| request.repeats(it) && request.stack != it.stack)
 }
 
 /// Whether the application itself repeats a request.

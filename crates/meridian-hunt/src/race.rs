@@ -6,32 +6,32 @@ use meridian_chaos::AuthenticationError;
 use meridian_harness::trace::{Race, TracedRequest};
 use meridian_scenario::test_fault::{Hide, Until};
 use meridian_scenario::{TestEffect, TestFault};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::finding::Location;
 use crate::suite::Suite;
 
 /// One of the two requests of a race.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RacingRequest {
     pub operation: String,
     pub region: String,
     pub location: Option<Location>,
-    #[serde(skip)]
+    #[serde(rename = "internal_call_path")]
     pub(crate) call_path: u64,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct KnownRace {
     /// Races with the same ID give the same answer at the same call path, so one fault tests them all.
-    #[serde(skip)]
+    #[serde(rename = "internal_id")]
     pub(crate) id: u64,
     pub test: Option<String>,
     pub write: RacingRequest,
     pub request: RacingRequest,
     pub answer: String,
     pub stale_answer: String,
-    #[serde(skip)]
+    #[serde(rename = "internal_is_error")]
     pub(crate) is_error: bool,
 }
 

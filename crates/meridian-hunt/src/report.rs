@@ -22,7 +22,7 @@ pub struct Report {
     /// The most harmful first.
     pub findings: Vec<Finding>,
     pub unconfirmed: Vec<Unconfirmed>,
-    /// If the budget ran out: one that should be enough.
+    /// If the budget ran out: one that should be enough to continue to the end.
     pub needed_budget: Option<Duration>,
     pub notes: Vec<String>,
     /// The tests that fail without any fault.
@@ -31,6 +31,7 @@ pub struct Report {
     pub fault_free_failed: bool,
     pub(crate) setup_gaps: Gaps,
     pub(crate) has_lost_plugin: bool,
+    pub(crate) unsupported_runners: BTreeSet<String>,
     /// With the fault-free run.
     pub runs: usize,
     pub took: Duration,
@@ -56,7 +57,7 @@ pub enum Status {
 }
 
 /// A test that failed under a fault when the budget had no run left to confirm that.
-#[derive(Serialize)]
+#[derive(Serialize, Clone)]
 pub struct Unconfirmed {
     /// As in a [`Finding`].
     pub name: String,
@@ -97,7 +98,32 @@ impl Report {
         self.plan
             .candidates
             .iter()
-            .filter(|it| it.state != State::Dropped)
+            .filter(|it| !matches!(it.state, State::Dropped | State::Merged))
+    }
+
+    /// How many errors were not tried, because their client treats them like one that was.
+    fn merged(&self) -> usize {
+        self.plan
+            .candidates
+            .iter()
+            .filter(|it| it.state == State::Merged)
+            .count()
+    }
+
+    /// The findings that the baseline lacks, one group for each bug, the most harmful first.
+    pub fn groups(&self) -> Vec<Vec<&Finding>> {
+        let mut groups: Vec<Vec<&Finding>> = Vec::new();
+        for finding in self.findings.iter().filter(|it| !it.accepted) {
+            match groups
+                .iter_mut()
+                .find(|it| it[0].group_key == finding.group_key)
+            {
+                Some(group) if finding.id == finding.group => group.insert(0, finding),
+                Some(group) => group.push(finding),
+                None => groups.push(vec![finding]),
+            }
+        }
+        groups
     }
 
     /// Each fault that was not tried, with the reason.
@@ -130,9 +156,7 @@ impl Report {
 
     /// Whether a finding of at least this severity is not in the baseline.
     pub fn fails_on(&self, severity: Severity) -> bool {
-        self.findings
-            .iter()
-            .any(|it| it.severity >= severity && !it.accepted)
+        self.findings.iter().any(|it| it.fails_on(severity))
     }
 
     pub fn kinds(&self) -> Vec<KindSummary> {
@@ -192,17 +216,20 @@ impl Report {
 
     /// The verdict, and then how much was tried, which kinds were not, and why.
     pub fn summary(&self) -> (String, String) {
+        let groups = self.groups();
         let new = |severity| {
-            self.findings
+            groups
                 .iter()
-                .filter(|it| it.severity == severity && !it.accepted)
+                .filter(|it| it[0].severity == severity)
                 .count()
         };
+        let has_tried = !self.unconfirmed.is_empty() || self.kinds().iter().any(|it| it.tried > 0);
         let accepted = self.findings.iter().filter(|it| it.accepted).count();
         let mut verdict = match self.status() {
             Status::Survived => "your application survives the faults that were tried".to_owned(),
             Status::Failed if accepted > 0 => count(new(Severity::Error), "new error"),
             Status::Failed => count(new(Severity::Error), "error"),
+            Status::Incomplete if !has_tried => "nothing was tested".to_owned(),
             Status::Incomplete => "no error so far".to_owned(),
             Status::NothingToTry => "nothing to try".to_owned(),
         };
@@ -239,8 +266,12 @@ impl Report {
         let races = self
             .races_tested()
             .map_or(String::new(), |it| format!("; {it}"));
+        let merged = match self.merged() {
+            0 => String::new(),
+            merged => format!("; {} merged", count(merged, "similar fault")),
+        };
         format!(
-            "{tried} of {} at {}, in {} and {:.0} s ({:.1} times the fault-free run){races}",
+            "{tried} of {} at {}, in {} and {:.0} s ({:.1} times the fault-free run){races}{merged}",
             count(planned, "fault"),
             count(self.coverage().len(), "call site"),
             count(self.runs, "run"),
@@ -253,6 +284,12 @@ impl Report {
         let mut gaps = self.gaps_of_plan();
         gaps.add_all(&self.gaps_of_lag());
         gaps.add_all(&self.setup_gaps);
+        for runner in &self.unsupported_runners {
+            gaps.add(
+                format!("each test on its own, because {runner} has no plugin"),
+                "use a supported test runner",
+            );
+        }
         gaps
     }
 
@@ -317,7 +354,7 @@ impl Report {
             let failure = details.collect::<Vec<_>>().join("; ");
             Case {
                 name: format!("{}: {}", it.id, it.title()),
-                failure: (it.severity >= fail_on && !it.accepted).then_some(failure),
+                failure: it.fails_on(fail_on).then_some(failure),
             }
         });
         let survived = self.candidates().filter(|it| it.state == State::Survived);

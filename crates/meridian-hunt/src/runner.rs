@@ -1,16 +1,17 @@
 //! Runs the command once, with some faults and some of its tests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use futures::future::LocalBoxFuture;
 use meridian_analysis::{Gaps, WaitSummary};
+use meridian_harness::app::launchers::{Launchers, TerraformSnapshot};
 use meridian_harness::app::{Exit, Output, run_shell};
 use meridian_harness::limits::missing_material;
 use meridian_harness::trace::{TestFailure, TestOutcome, Trace};
@@ -44,6 +45,14 @@ pub trait RunExecutor {
 
     /// The time since the hunt began.
     fn elapsed(&self) -> Duration;
+
+    /// The project's files by their names.
+    fn source_hashes(&self, fault_free: &Trace, inputs: &[PathBuf]) -> BTreeMap<String, u64>;
+
+    /// Whether all runs use one Terraform state, so that they cannot be parallel.
+    fn shares_state(&self) -> bool {
+        false
+    }
 }
 
 pub struct Runner<'a> {
@@ -51,6 +60,7 @@ pub struct Runner<'a> {
     plan: Plan,
     control: &'a Control,
     before_each: Option<&'a OsStr>,
+    terraform: Option<TerraformSnapshot>,
 }
 
 /// A finished run.
@@ -83,6 +93,14 @@ impl RunExecutor for Runner<'_> {
     fn elapsed(&self) -> Duration {
         self.began.elapsed()
     }
+
+    fn source_hashes(&self, fault_free: &Trace, inputs: &[PathBuf]) -> BTreeMap<String, u64> {
+        crate::source_hashes::source_hashes(fault_free, inputs)
+    }
+
+    fn shares_state(&self) -> bool {
+        self.terraform.is_some()
+    }
 }
 
 impl<'a> Runner<'a> {
@@ -94,7 +112,15 @@ impl<'a> Runner<'a> {
         let mut plan = plan.clone();
         plan.app.plugins = Some(Arc::new(Plugins::install(plan.command()).await?));
         plan.app.finds_races = true;
+        // An earlier state would lose track of what the runs create in a real account.
+        let terraform = match plan.app.real_aws {
+            true => None,
+            false => Launchers::of(plan.command())
+                .terraform_states()
+                .snapshot()?,
+        };
         Ok(Runner {
+            terraform,
             began: Instant::now(),
             plan,
             control,
@@ -114,6 +140,9 @@ impl<'a> Runner<'a> {
         let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
         let output = Output::File(file.path().to_owned());
         let read_output = || read_end(file.path()).context("reading the command's output");
+        self.terraform
+            .iter()
+            .try_for_each(TerraformSnapshot::restore)?;
         if let Some(line) = self.before_each {
             match run_shell(line, &output, &self.control.interrupt).await? {
                 Exit::Interrupted => return Err(Interrupted.into()),
@@ -208,23 +237,7 @@ impl Run {
     fn command_failure(&self) -> Option<TestFailure> {
         let why = format!("the command {}", self.exit?.failure()?);
         let details = last_lines(&self.output, ERROR_LINES);
-        let names_error = |it: &&str| {
-            let words = ["Error", "Exception", "error", "panic"];
-            !it.starts_with(char::is_whitespace) && words.iter().any(|word| it.contains(word))
-        };
-        let last = || details.lines().rfind(|it| !it.trim().is_empty());
-        // Closing boilerplate often has the word "error" too, but not in the form `SomeError: why`.
-        let is_error = |it: &&str| {
-            names_error(it)
-                && ["Error:", "Exception:"]
-                    .iter()
-                    .any(|word| it.contains(word))
-        };
-        let said = details
-            .lines()
-            .rfind(is_error)
-            .or_else(|| details.lines().rfind(names_error))
-            .or_else(last);
+        let said = crate::error_line::error_line(&details);
         Some(TestFailure {
             message: match said.filter(|_| self.exit != Some(Exit::TimedOut)) {
                 Some(said) => format!("{} ({why})", said.trim()),

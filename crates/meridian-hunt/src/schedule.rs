@@ -1,10 +1,11 @@
 //! Chooses the faults of the next run: one trial for each of many tests.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use meridian_harness::trace::Trace;
 use meridian_scenario::{TestEffect, TestFault};
+use serde::{Deserialize, Serialize};
 
 use crate::kind::{Kind, OnFailure};
 use crate::plan::{Candidate, State};
@@ -23,8 +24,14 @@ const SLOW_PRIORITY: u8 = 2;
 /// About how long an SDK sleeps until it gives up, unless a plugin removes that.
 const SDK_BACKOFF: Duration = Duration::from_secs(2);
 
+/// How long a client waits for a response, if that is unknown. boto3's 60 s is the longest default.
+pub const HANG_TIME: Duration = Duration::from_secs(75);
+
+/// Within a priority, these kinds come before all others. One run can lose many responses.
+const LEADING_KINDS: [Kind; 3] = [Kind::LostResponse, Kind::ReplicationLag, Kind::StaleRead];
+
 /// A candidate in a trial.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Member {
     /// Its index in the plan.
     pub candidate: usize,
@@ -32,7 +39,7 @@ pub struct Member {
 }
 
 /// The faults of one test that are judged together. Never empty.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Trial(pub Vec<Member>);
 
 impl Trial {
@@ -113,6 +120,10 @@ impl<'a> Costs<'a> {
             TestEffect::Delay(by) if !candidate.client.can_skip_delay(by.ms().unsigned_abs()) => {
                 delay_of(fault)
             }
+            TestEffect::Hang => candidate
+                .client
+                .timeout_ms
+                .map_or(HANG_TIME, Duration::from_millis),
             _ if self.skips_waits => Duration::ZERO,
             _ if kind.properties().on_failure == OnFailure::Outage
                 && candidate.client.name.is_none() =>
@@ -165,8 +176,8 @@ impl<'a> Costs<'a> {
     }
 }
 
-/// The waiting candidates with their priorities. Within a priority, every kind gets a turn before
-/// any gets a second one.
+/// The waiting candidates with their priorities. Among the leading kinds of a priority, and then among
+/// the others, every kind gets a turn before any gets a second one.
 fn in_turns(candidates: &[Candidate], costs: &Costs<'_>) -> Vec<(u8, usize)> {
     let mut turns: BTreeMap<(u8, Kind), usize> = BTreeMap::new();
     let mut waiting = Vec::new();
@@ -175,7 +186,13 @@ fn in_turns(candidates: &[Candidate], costs: &Costs<'_>) -> Vec<(u8, usize)> {
         let turn = turns.entry((priority, candidate.kind)).or_default();
         *turn += 1;
         if candidate.state == State::Waiting {
-            waiting.push((priority, *turn, candidate.kind, index));
+            let lead = LEADING_KINDS.iter().position(|it| *it == candidate.kind);
+            waiting.push((
+                priority,
+                (lead.is_none(), *turn, lead),
+                candidate.kind,
+                index,
+            ));
         }
     }
     waiting.sort();
@@ -190,6 +207,7 @@ pub fn next_run(candidates: &mut [Candidate], costs: &Costs<'_>, time: Duration)
     let mut spare = costs.start;
     let mut tests: BTreeMap<TestId, Vec<Trial>> = BTreeMap::new();
     let (mut cost, mut is_closed) = (Duration::ZERO, false);
+    let mut paths_with_error = BTreeSet::new();
     for (priority, index) in waiting {
         let candidate = &candidates[index];
         let placement = &candidate.placements[0];
@@ -211,7 +229,11 @@ pub fn next_run(candidates: &mut [Candidate], costs: &Costs<'_>, time: Duration)
                 && is_idle(first_of(&others[0])) == is_idle(candidate)
                 && (is_whole_command || !is_closed && !placement.is_exclusive)
         });
-        if !fits {
+        let new_path = candidate
+            .error
+            .filter(|_| candidate.is_first_error)
+            .map(|it| it.call_path);
+        if !fits || new_path.is_some_and(|it| paths_with_error.contains(&it)) {
             continue;
         }
         let mut added = costs.of_faults(candidate);
@@ -224,6 +246,7 @@ pub fn next_run(candidates: &mut [Candidate], costs: &Costs<'_>, time: Duration)
             None => continue,
         };
         cost += added;
+        paths_with_error.extend(new_path);
         is_closed |= placement.is_exclusive;
         let member = Member {
             candidate: index,
@@ -246,9 +269,14 @@ pub fn next_run(candidates: &mut [Candidate], costs: &Costs<'_>, time: Duration)
 fn can_share_test(one: &Candidate, other: &Candidate) -> bool {
     let [first, second] = [one, other].map(|it| {
         let fault = &it.placements[0].faults[0];
-        (&fault.region, &fault.operation, &fault.function)
+        match &it.race {
+            Some(race) => (&race.request.region, &race.request.operation, &None),
+            None => (&fault.region, &fault.operation, &fault.function),
+        }
     });
-    [one.shares_test, other.shares_test] == [Some(true); 2] && first != second
+    [one.shares_test, other.shares_test] == [Some(true); 2]
+        && one.race.is_some() == other.race.is_some()
+        && first != second
 }
 
 #[cfg(test)]

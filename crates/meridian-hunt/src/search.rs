@@ -1,9 +1,11 @@
 //! The hunt itself: the fault-free run, then runs with faults until the plan or the budget is used up.
 
 mod cached_errors;
+mod continuation;
 mod control;
 mod fault_free_run;
 mod lag;
+mod real_time;
 mod record;
 #[cfg(test)]
 mod scripted;
@@ -28,15 +30,16 @@ use meridian_harness::trace::balance::Balance;
 use meridian_harness::{Control, SkipWaits, advice};
 use meridian_kms::WATCH_KEY_SET;
 use meridian_scenario::{TestEffect, TestFault};
+use serde::{Deserialize, Serialize};
 
 use crate::baseline::Baseline;
 use crate::finding::{Finding, FindingFiles};
 use crate::gaps::OUT_OF_TIME;
 use crate::kind::Kind;
-use crate::plan::{Plan, State};
+use crate::plan::{Candidate, Plan, State};
 use crate::report::{Report, Unconfirmed};
 use crate::runner::{Run, RunExecutor, RunRequest, Runner, last_lines};
-use crate::schedule::{Costs, Trial, delay_of, next_run};
+use crate::schedule::{Costs, HANG_TIME, Trial, delay_of, next_run};
 use crate::suite::{Suite, TestId};
 use crate::verdict::{Evidence, Verdict};
 
@@ -46,16 +49,16 @@ const TIME_LIMIT_FACTOR: u32 = 5;
 const TIME_LIMIT_MARGIN: Duration = Duration::from_secs(30);
 /// Under faults at streams no SDK backs off, and a hang is the expected failure.
 const STREAM_MARGIN: Duration = Duration::from_secs(10);
-/// What a fault adds to the time limit for the SDK's backoff, and for a call that hangs. The longest
-/// default read timeout is boto3's 60 s.
+/// What a fault adds to the time limit for the SDK's backoff.
 const BACKOFF_TIME: Duration = Duration::from_secs(60);
-const HANG_TIME: Duration = Duration::from_secs(75);
 /// How long a run should take at most, so that findings appear early. A fault-free run may be longer.
 const RUN_TIME: Duration = Duration::from_secs(20);
 const FIRST_RUN_TIME: Duration = Duration::from_secs(2);
 
 /// The budget for a complete hunt allows for the runs that an estimate cannot know.
 const BUDGET_FACTOR: u32 = 2;
+/// About how many runs it takes to find a failure again, and confirm it.
+const CONFIRMATION_RUNS: usize = 3;
 const USEFUL_JOBS_MAX: usize = 8;
 
 pub struct Options<'a> {
@@ -74,6 +77,11 @@ pub struct Options<'a> {
     pub baseline: &'a Baseline,
     /// Where the files of findings go, if not to the default.
     pub directory: Option<PathBuf>,
+    /// Go on from the progress that an unfinished hunt has saved there.
+    pub continues: bool,
+    /// The options and files that must be unchanged for that, beside the project's code.
+    pub settings: String,
+    pub inputs: Vec<PathBuf>,
     /// The command line that runs a scenario file.
     pub again: &'a dyn Fn(&Path) -> String,
     pub on_event: &'a dyn Fn(Event<'_>),
@@ -110,24 +118,30 @@ struct Search<'a> {
     skip_waits: SkipWaits,
     budget: Duration,
     suite: Suite,
+    jobs: usize,
+    files: RefCell<FindingFiles>,
     progress: RefCell<Progress>,
 }
 
 /// What the runs change. It is never borrowed across an await.
+#[derive(Clone, Serialize, Deserialize)]
 struct Progress {
     plan: Plan,
     findings: Vec<Finding>,
+    #[serde(skip)]
     unconfirmed: Vec<Unconfirmed>,
-    files: FindingFiles,
     notes: Vec<String>,
     runs: usize,
     /// What each test that has passed a control run changed in it.
+    #[serde(skip)]
     controls: BTreeMap<TestId, Balance>,
     /// The tests that pass, or make all their calls, only after other tests.
     need_whole_suite: BTreeSet<TestId>,
     /// The tests that also fail without a fault.
     unstable: BTreeSet<TestId>,
     may_cache_errors: Vec<Trial>,
+    /// A test has failed only because time was skipped.
+    skipping_has_failed: bool,
 }
 
 /// A run that is not settled yet.
@@ -143,6 +157,12 @@ struct OpenRun {
 /// The command cannot run, fails without any fault, or makes no call; or the hunt is interrupted.
 pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Report> {
     let runner = Runner::new(&options.plan, control, options.before_each.as_deref()).await?;
+    if runner.shares_state() {
+        (options.on_event)(Event::Note(
+            "runs go one at a time, and each starts from Terraform's present local state, which is restored at the end: \
+             it will lack what the runs create outside the cluster",
+        ));
+    }
     search(options, &runner).await
 }
 
@@ -165,15 +185,13 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         plan: Plan::new(Kind::selected(&options.only), &suite, &fault_free.trace),
         findings: Vec::new(),
         unconfirmed: Vec::new(),
-        files: FindingFiles {
-            directory: options.directory.clone(),
-        },
         notes: Vec::new(),
         runs: 1,
         controls: BTreeMap::new(),
         need_whole_suite: BTreeSet::new(),
         unstable: BTreeSet::new(),
         may_cache_errors: Vec::new(),
+        skipping_has_failed: false,
     });
     let search = Search {
         options,
@@ -182,8 +200,18 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         skip_waits,
         budget: options.budget + build_time * options.budget_excludes_build.into(),
         suite,
+        jobs: if executor.shares_state() {
+            1
+        } else {
+            options.jobs
+        },
+        files: RefCell::new(FindingFiles {
+            directory: options.directory.clone(),
+        }),
         progress,
     };
+    let fingerprint = search.fingerprint();
+    let is_continued = options.continues && search.restore(&fingerprint);
     note.into_iter().for_each(|it| search.note(it));
     let failing_tests = search.leave_out_failing_tests();
     let unsupported = &search.fault_free.trace.unsupported_runners;
@@ -202,19 +230,25 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         ));
     }
     search.show_plan();
-    search.report_fault_free_harm()?;
-    search.run_plan().await?;
-    search.find_cached_errors().await?;
-    let time_left = search.estimate().0;
+    if !is_continued {
+        search.report_fault_free_harm()?;
+    }
+    let searched = async {
+        search.run_plan().await?;
+        search.find_cached_errors().await
+    };
+    let searched = searched.await;
+    if let Err(error) = search.save(fingerprint) {
+        search.note(format!("this hunt cannot be continued: {error:#}"));
+    }
+    searched?;
+    let needed_budget = search.needed_budget();
     let mut progress = search.progress.into_inner();
     for candidate in &mut progress.plan.candidates {
         if candidate.state == State::Waiting {
             candidate.state = State::NotTried(OUT_OF_TIME);
         }
     }
-    let mut states = progress.plan.candidates.iter().map(|it| it.state);
-    let is_out_of_time =
-        !progress.unconfirmed.is_empty() || states.any(|it| it == State::NotTried(OUT_OF_TIME));
     progress.findings.sort_by_key(Finding::harm_rank);
     crate::finding::copy_files_to_aliases(&progress.findings)?;
     Ok(Report {
@@ -225,8 +259,9 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
             &progress.plan.kinds,
         ),
         fault_free_failed: search.fault_free.failure_of(&None).is_some(),
-        has_lost_plugin: search.fault_free.lost_plugin.is_some() || !unsupported.is_empty(),
-        needed_budget: is_out_of_time.then(|| (executor.elapsed() + time_left) * BUDGET_FACTOR),
+        has_lost_plugin: search.fault_free.lost_plugin.is_some(),
+        unsupported_runners: unsupported.clone(),
+        needed_budget,
         unconfirmed: progress.unconfirmed,
         findings: progress.findings,
         notes: progress.notes,
@@ -283,13 +318,16 @@ impl Search<'_> {
         let mut running = FuturesUnordered::new();
         let mut open: Vec<OpenRun> = Vec::new();
         loop {
+            if self.options.only.is_empty() {
+                self.progress.borrow_mut().plan.merge_errors();
+            }
             self.show_progress();
-            while running.len() < self.options.jobs && !self.time_left().is_zero() {
+            while running.len() < self.jobs && !self.time_left().is_zero() {
                 let time = match self.progress.borrow().runs {
                     1 => FIRST_RUN_TIME,
                     _ => RUN_TIME.max(self.fault_free.took).min(self.time_left()),
                 };
-                let time = time / u32::try_from(self.options.jobs).unwrap_or(1);
+                let time = time / u32::try_from(self.jobs).unwrap_or(1);
                 let trials = next_run(
                     &mut self.progress.borrow_mut().plan.candidates,
                     &Costs::new(&self.fault_free),
@@ -315,21 +353,54 @@ impl Search<'_> {
     }
 
     /// The time for the waiting candidates, and how many jobs would keep one core busy.
-    fn estimate(&self) -> (Duration, usize) {
-        let estimate =
-            Costs::new(&self.fault_free).estimate(&self.progress.borrow().plan.candidates);
-        let (work, jobs) = (estimate.time - estimate.waiting, self.options.jobs as f64);
+    fn estimate(&self, candidates: &[Candidate]) -> (Duration, usize) {
+        let estimate = Costs::new(&self.fault_free).estimate(candidates);
+        let (work, jobs) = (estimate.time - estimate.waiting, self.jobs as f64);
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
         let time = estimate.time.div_f64(jobs).max(work.div_f64(cores));
         (time, estimate.time.div_duration_f64(work) as usize)
     }
 
+    /// For continuing the hunt. Nothing if it is finished.
+    fn needed_budget(&self) -> Option<Duration> {
+        let mut remaining = Vec::new();
+        for candidate in self
+            .progress
+            .borrow()
+            .plan
+            .candidates
+            .iter()
+            .filter(|it| continuation::is_unfinished(it.state))
+        {
+            let runs = if candidate.state == State::Waiting {
+                1
+            } else {
+                CONFIRMATION_RUNS
+            };
+            remaining.extend(vec![
+                Candidate {
+                    state: State::Waiting,
+                    ..candidate.clone()
+                };
+                runs
+            ]);
+        }
+        let fault_free =
+            self.fault_free.took * 2 + Duration::from_millis(self.fault_free.time.skipped_ms);
+        (!remaining.is_empty()).then(|| fault_free + self.estimate(&remaining).0 * BUDGET_FACTOR)
+    }
+
     fn show_plan(&self) {
-        let (time, jobs) = self.estimate();
+        let candidates = &self.progress.borrow().plan.candidates;
+        let (time, jobs) = self.estimate(candidates);
         (self.options.on_event)(Event::Planned {
-            faults: self.progress.borrow().plan.candidates.len(),
+            faults: candidates
+                .iter()
+                .filter(|it| it.state == State::Waiting)
+                .count(),
             time,
-            useful_jobs: Some(jobs.min(USEFUL_JOBS_MAX)).filter(|it| *it > self.options.jobs),
+            useful_jobs: Some(jobs.min(USEFUL_JOBS_MAX))
+                .filter(|it| *it > self.jobs && !self.executor.shares_state()),
         });
     }
 
@@ -364,7 +435,7 @@ impl Search<'_> {
 
     /// Runs one test under these faults. Nothing if the budget ran out first.
     async fn run(&self, test: &TestId, faults: Vec<TestFault>) -> anyhow::Result<Option<Run>> {
-        let run = self.run_tests(&[test], faults).await?;
+        let run = self.run_tests(&[test], faults, self.skip_waits).await?;
         Ok(run.filter(|it| !self.is_unfinished(it, test)))
     }
 
@@ -377,6 +448,7 @@ impl Search<'_> {
         &self,
         tests: &[&TestId],
         faults: Vec<TestFault>,
+        skip_waits: SkipWaits,
     ) -> anyhow::Result<Option<Run>> {
         if self.time_left().is_zero() {
             return Ok(None);
@@ -407,7 +479,7 @@ impl Search<'_> {
             faults,
             time_limit: time_limit.min(overtime),
             stall_limit: Some(stall_limit),
-            skip_waits: self.skip_waits,
+            skip_waits,
         });
         run.await.map(Some)
     }
@@ -444,7 +516,11 @@ impl Search<'_> {
     async fn try_all(&self, trials: Vec<Trial>, earlier: Vec<OpenRun>) -> anyhow::Result<()> {
         let tests: Vec<&TestId> = trials.iter().map(Trial::test).collect();
         let Some(run) = self
-            .run_tests(&tests, trials.iter().flat_map(Trial::faults).collect())
+            .run_tests(
+                &tests,
+                trials.iter().flat_map(Trial::faults).collect(),
+                self.skip_waits,
+            )
             .await?
         else {
             trials
@@ -508,8 +584,11 @@ impl Search<'_> {
     }
 
     fn note(&self, text: String) {
-        (self.options.on_event)(Event::Note(&text));
-        self.progress.borrow_mut().notes.push(text);
+        let notes = &mut self.progress.borrow_mut().notes;
+        if !notes.contains(&text) {
+            (self.options.on_event)(Event::Note(&text));
+            notes.push(text);
+        }
     }
 }
 

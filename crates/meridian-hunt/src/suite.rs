@@ -7,6 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use meridian_harness::trace::{AttemptEnd, Frame, Race, Trace, TracedRequest};
 use meridian_kms::{KeyRef, Operation, RegionName};
 use meridian_scenario::{Phase, TestEffect, TestFault};
+use serde::{Deserialize, Serialize};
 
 use crate::race::KnownRace;
 
@@ -21,7 +22,7 @@ const CALLS_PER_SITE: usize = 20;
 const SITE_FRAMES: usize = 5;
 
 /// A line of code and the operation that it calls.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Site {
     pub frame: Option<Frame>,
     /// Stands in for an unknown line: the test, or else the preceding operation.
@@ -154,6 +155,8 @@ pub struct Suite {
     sites: BTreeSet<(TestId, Site, Vec<Frame>, RegionName)>,
     /// The regions to which a line, known or not, sends an operation in a test.
     regions_of_line: BTreeMap<(Option<Frame>, String, TestId), BTreeSet<RegionName>>,
+    /// Hashes of the test, stack, operation and region of each request.
+    uses: BTreeSet<u64>,
     /// The errors that an operation of a test gets without any fault.
     expected_errors: BTreeMap<(TestId, String), BTreeSet<String>>,
 }
@@ -259,6 +262,12 @@ impl Suite {
                         .entry((test.clone(), request.operation.clone()));
                     errors.or_default().insert(code.to_owned());
                 }
+                suite.uses.insert(hash((
+                    test,
+                    &request.stack,
+                    &request.operation,
+                    &request.region,
+                )));
                 let line = (site.frame.clone(), site.operation.clone(), test.clone());
                 suite
                     .regions_of_line
@@ -418,6 +427,19 @@ impl Suite {
             .flat_map(|it| &it.usable_in)
             .filter(|it| !is_called(it))
             .collect()
+    }
+
+    /// Whether one call into the application sends this use of a key to several of its regions.
+    pub fn calls_other_regions(&self, request: &TracedRequest) -> bool {
+        let others = request.key_facts.iter().flat_map(|it| &it.usable_in);
+        others.filter(|_| is_use(request)).any(|it| {
+            self.uses.contains(&hash((
+                &request.scope.test,
+                &request.stack,
+                &request.operation,
+                it,
+            )))
+        })
     }
 
     /// The calls among the requests of one test at which faults may begin. Where the body of a test

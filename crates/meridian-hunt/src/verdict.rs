@@ -9,6 +9,8 @@ mod races;
 mod rule;
 mod streams;
 
+use std::time::Duration;
+
 use meridian_analysis::WaitSummary;
 use meridian_harness::trace::{Category, Frame, TestOutcome, TracedRequest};
 use meridian_scenario::planned_fault::SDK_ATTEMPTS;
@@ -24,6 +26,7 @@ use crate::runner::Run;
 use crate::suite::Suite;
 use failed_test::{FailedTest, last_unhandled};
 pub use harm::missing_material;
+use rule::Classification;
 
 pub enum Verdict {
     /// No fault began.
@@ -53,8 +56,8 @@ pub struct Damage {
 pub struct Problem {
     pub cause: Cause,
     pub released_id: Option<String>,
-    /// Those from releases that knew no stack for its requests.
-    pub stackless_ids: Vec<String>,
+    /// Those from releases that knew no stack for its requests, or gave it another rule.
+    pub earlier_ids: Vec<String>,
     pub severity: Severity,
     /// Only the name of the error's type makes it an error.
     pub rests_on_text: bool,
@@ -79,6 +82,12 @@ pub struct Problem {
     pub waited: Option<Span>,
     /// The wait in which the test failed.
     pub wait: Option<WaitSummary>,
+    /// The application left its work undone at the fatal request's error, and reported a success.
+    pub stops_at_error: bool,
+    /// It gave up at a line that calls several regions of the key, although only one was down.
+    pub needs_every_region: bool,
+    /// Set if skipped time may be the cause: how much longer the run would take in real time.
+    pub real_time_needed: Option<Duration>,
 }
 
 /// One test in one run.
@@ -136,26 +145,26 @@ impl<'a> Evidence<'a> {
 
     fn verdict_on_failure(&self, test: &FailedTest<'_>) -> Verdict {
         let (fatal, blamed, first) = (test.fatal, test.blamed, test.requests[0]);
-        let Some(mut rule) = self.rule(test) else {
-            return Verdict::Survived;
-        };
-        let mut error = error_text::summary(&test.error);
-        if matches!(rule, Rule::GivesUp | Rule::NoFailover)
-            && let Some(left) = self.unfinished_change(fatal)
-        {
-            (rule, error) = (Rule::Damage, format!("{left}: {error}"));
-        }
         let in_fixture = test.error.phase != Phase::Body
             || self.suite.is_in_fixture(first) && self.fault_kinds[blamed] != Kind::Deadlines;
-        if let OnFailure::Outage | OnFailure::Unusable(_) = self.properties(blamed).on_failure
-            && let Some(fallback) = self.rejected_fallback(fatal).filter(|_| rule.is_warning())
-        {
-            let problem = self.problem(Rule::ErrorHandling, blamed, fallback, in_fixture, error);
-            return Verdict::Problem(Box::new(problem));
+        let Some(Classification {
+            rule,
+            severity,
+            request,
+            error,
+        }) = self.classify(test, in_fixture)
+        else {
+            return Verdict::Survived;
+        };
+        let mut problem = Problem {
+            severity,
+            ..self.problem(rule, blamed, request, in_fixture, error)
+        };
+        if test.passes_error_on {
+            problem.real_time_needed = None;
         }
-        let mut problem = self.problem(rule, blamed, fatal, in_fixture, error);
-        if !in_fixture {
-            problem.severity = self.severity(test, rule).unwrap_or(problem.severity);
+        if request.index != fatal.index {
+            return Verdict::Problem(Box::new(problem));
         }
         problem.rests_on_text = rule == Rule::ErrorHandling
             && fatal.end().is_refused()
@@ -165,6 +174,11 @@ impl<'a> Evidence<'a> {
         let trigger = self.trigger_request(blamed);
         problem.released_id =
             self.released_id(self.released_rule(test, rule), trigger, fatal, in_fixture);
+        if rule == Rule::GivesUp && self.faults[blamed].effect == TestEffect::Lose {
+            problem
+                .earlier_ids
+                .extend(self.ids_as_no_retries(fatal, in_fixture));
+        }
         problem.is_silent |= !test.is_named && test.category == Some(Category::Assertion);
         let polls_under_fault = test.requests.len() > 1 && !test.last().faults.is_empty();
         let retries_forever = test.was_stopped && (test.has_unhandled_error || polls_under_fault);
@@ -225,7 +239,10 @@ impl<'a> Evidence<'a> {
 
     /// The problem that the error of the trial's only fault has also reached another test.
     pub fn cached_error(&self, error: String) -> Problem {
-        self.problem(Rule::CachedError, 0, self.trigger_request(0), false, error)
+        Problem {
+            real_time_needed: None,
+            ..self.problem(Rule::CachedError, 0, self.trigger_request(0), false, error)
+        }
     }
 
     /// The last fault of the trial that a request could notice.
@@ -252,9 +269,9 @@ impl<'a> Evidence<'a> {
         let trigger = self.request_for_id(blamed);
         let frame = self.suite.frame(fatal);
         let action = match self.faults[blamed].effect {
-            TestEffect::Operator(action) if rule != Rule::Rotation => Some(format!("{action:?}")),
+            TestEffect::Operator(action) if rule != Rule::Rotation => Some(id::action_name(action)),
             // One line can import into the primary and a replica, and each needs its own wait.
-            TestEffect::Hold(_) => Some("hold".to_owned()),
+            TestEffect::Hold(_) => Some("hold"),
             _ => None,
         };
         let is_chosen = rule == Rule::NoFailover && self.suite.chooses_regions(&fatal.scope.test);
@@ -262,27 +279,24 @@ impl<'a> Evidence<'a> {
             is_chosen.then_some("chosen region"),
             in_fixture.then_some("fixture"),
             self.is_rare.then_some("rare"),
-            action.as_deref(),
+            action,
         ];
         let qualifiers: Vec<_> = qualifiers.into_iter().flatten().collect();
-        let is_warning = in_fixture
-            || is_chosen
-            || self.is_rare
-            || rule.is_warning()
-            || self.kind == Kind::Streams;
+        let skipped = Duration::from_millis(self.run.time.skipped_ms);
         Problem {
             cause: id::cause(rule, trigger, fatal, &qualifiers),
             released_id: self.released_id(rule, trigger, fatal, in_fixture),
             is_silent: matches!(rule, Rule::Damage | Rule::MissingMaterial),
-            stackless_ids: self.stackless_ids(rule, [trigger, fatal], &qualifiers),
+            earlier_ids: self.stackless_ids(rule, [trigger, fatal], &qualifiers),
             rests_on_text: false,
             hides_cause: false,
             damage: None,
-            severity: if is_warning {
-                Severity::Warning
-            } else {
-                Severity::Error
-            },
+            severity: self.default_severity(rule, fatal, in_fixture),
+            stops_at_error: false,
+            needs_every_region: rule == Rule::GivesUp
+                && self.faults.len() == 1
+                && self.suite.calls_other_regions(fatal),
+            real_time_needed: Some(skipped).filter(|it| !it.is_zero()),
             blamed,
             fatal: fatal.clone(),
             frame: frame.cloned(),

@@ -147,6 +147,11 @@ impl ApplicationBuilder {
                 last_work.map_or(i64::MIN, |it| it.first.began_ms),
             ),
             ended_ms: self.ended_ms,
+            last_failure_ms: requests
+                .iter()
+                .next_back()
+                .filter(|it| it.answered_ms().is_none())
+                .map(|it| it.first.began_ms),
             requests: operations.iter().map(|it| it.requests).sum(),
             answered: operations.iter().map(|it| it.answered).sum(),
             operations,

@@ -94,6 +94,20 @@ impl Outage {
         })
     }
 
+    /// For an outage that went badly while the service still avoided the region of the one before.
+    pub(super) fn overlap_with(&self, earlier: &Outage) -> Option<String> {
+        let is_still_away = earlier.failover_ms.is_some()
+            && earlier.could_fail_back
+            && earlier.failback_ms.is_none();
+        (is_still_away && self.cause.is_some() && self.region != earlier.region).then(|| {
+            format!(
+                "This outage began {} after {} had recovered, and the service had not failed back yet. \
+                 If it may take longer, say so, as in --limit 'fails back within 15s', which lengthens the pause.",
+                seconds(earlier.failback_window_ms), earlier.region
+            )
+        })
+    }
+
     /// Such as `us-east-1 (silence)`.
     pub fn title(&self) -> String {
         format!("{} ({})", self.region, self.symptom)

@@ -228,3 +228,25 @@ fn unrelated_keys_behind_an_alias_are_a_problem_unless_both_are_always_used() {
         assert_eq!(key_problems(&seen).len(), problems, "{letters}");
     }
 }
+
+#[test]
+fn an_outage_before_the_failback_is_named() {
+    for (letters, overlaps) in [("uuffeeeeeebbuuu", true), ("uuffeeeeuubbuuu", false)] {
+        let mut seen = observe(letters);
+        seen.end_ms = 15_000;
+        seen.faults.push(FaultSpan {
+            region: Some("eu".into()),
+            injected_ms: 10_000,
+            from_ms: 10_000,
+            to_ms: 15_000,
+            ..seen.faults[0].clone()
+        });
+        let causes = ServiceResult::of(&seen, None).causes;
+        assert_eq!(
+            causes
+                .iter()
+                .any(|it| it.text.contains("fails back within")),
+            overlaps
+        );
+    }
+}

@@ -173,6 +173,12 @@ impl AppEnv {
         self.choose_default_region(regions, |_| false);
     }
 
+    /// Whether the user's environment or config file names a default region.
+    pub fn user_has_region() -> bool {
+        env_var(&["AWS_REGION", "AWS_DEFAULT_REGION"]).is_some()
+            || AwsConfig::of_user().default_region().is_some()
+    }
+
     fn choose_default_region(&mut self, regions: &[String], allows_other: fn(&str) -> bool) {
         let configured = AwsConfig::of_user().default_region().map(str::to_owned);
         let is_possible = |it: &String| regions.contains(it) || allows_other(it);

@@ -4,6 +4,7 @@
 
 mod makefile;
 mod scan;
+mod terraform;
 mod test_caches;
 mod tox;
 
@@ -20,6 +21,7 @@ use tempfile::NamedTempFile;
 use crate::app::env::AppEnv;
 use crate::app::launchers::scan::Invocation;
 use crate::app::project_file;
+pub use terraform::{TerraformSnapshot, TerraformStates};
 
 /// The variable with the path of the script that makes Gradle run its tests, and load any plugin.
 pub(crate) const GRADLE_INIT_SCRIPT: &str = "MERIDIAN_GRADLE_INIT_SCRIPT";
@@ -135,6 +137,10 @@ impl Launchers {
         self.gaps()
             .first()
             .map(|it| format!("{}: {}", it.what, it.remedy))
+    }
+
+    pub fn terraform_states(&self) -> TerraformStates {
+        TerraformStates::of(&self.0)
     }
 
     pub(crate) fn runs_ansible(&self) -> bool {

@@ -2,22 +2,20 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
+use std::io::IsTerminal as _;
 use std::os::fd::AsFd as _;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
-use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context;
-use rustix::process::{
-    Pid, Resource, Rlimit, Signal, getrlimit, kill_process, kill_process_group, setrlimit,
-};
-use tokio::process::{Child, Command};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use crate::app::capture::Capture;
 use crate::app::capture::OutputTail;
 use crate::app::env::AppEnv;
+use crate::app::resource_limits::ChildLimits;
 
 /// Where the application's output goes.
 #[derive(Clone, Default)]
@@ -32,7 +30,7 @@ pub enum Output {
     Discard,
 }
 
-use crate::error::{Interrupted, advice};
+use crate::error::Interrupted;
 use crate::interrupt::Interrupt;
 
 /// The time between SIGTERM and SIGKILL.
@@ -94,7 +92,7 @@ pub(crate) async fn run_process(
     stop: impl Future<Output = Exit>,
 ) -> anyhow::Result<Exit> {
     let (program, arguments) = words.split_first().context("the command is empty")?;
-    let mut command = Command::new(program);
+    let (mut command, limits) = ChildLimits::command(program);
     for name in &env.unset {
         command.env_remove(name);
     }
@@ -112,7 +110,7 @@ pub(crate) async fn run_process(
         .env(MARKER_VARIABLE, &marker)
         .stdin(Stdio::null())
         .process_group(0);
-    let mut child = spawn(&mut command)?;
+    let mut child = limits.spawn(&mut command)?;
     let mut processes = Processes {
         group: child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)),
         marker: Some(marker),
@@ -174,42 +172,12 @@ pub async fn run_shell(
     run_process(&words, &AppEnv::default(), output, None, stop).await
 }
 
-/// The limits on open files and core dumps from before a cluster changed them. Call this before
-/// starting one.
-pub fn original_limits() -> &'static Mutex<[(Resource, Rlimit); 2]> {
-    static LIMITS: LazyLock<Mutex<[(Resource, Rlimit); 2]>> = LazyLock::new(|| {
-        Mutex::new([Resource::Nofile, Resource::Core].map(|it| (it, getrlimit(it))))
-    });
-    &LIMITS
-}
-
-/// Starts a command with the resource limits that this process was started with.
-///
-/// # Errors
-/// The program does not exist or cannot be executed.
-pub fn spawn(command: &mut Command) -> anyhow::Result<Child> {
-    let original = original_limits().lock();
-    let original = original.unwrap_or_else(PoisonError::into_inner);
-    // Setting limits in the child alone would need unsafe code.
-    let current = original.map(|(resource, _)| (resource, getrlimit(resource)));
-    set_limits(&original);
-    let child = command.spawn();
-    set_limits(&current);
-    child.map_err(|error| {
-        let name = command.as_std().get_program().to_string_lossy();
-        advice(
-            format!("{name}: {error}"),
-            "check that it is installed and on the PATH",
-        )
-    })
-}
-
-fn set_limits(limits: &[(Resource, Rlimit); 2]) {
-    for (resource, limit) in limits {
-        if let Err(error) = setrlimit(*resource, *limit) {
-            tracing::warn!(?resource, %error, "cannot set a resource limit");
-        }
-    }
+/// Input that waits for the command would be lost without a word.
+pub(crate) fn unread_input_warning() -> Option<String> {
+    let input = std::io::stdin();
+    let has_data =
+        !input.is_terminal() && rustix::io::ioctl_fionread(&input).is_ok_and(|it| it > 0);
+    has_data.then(|| "the command's standard input is closed, because it may run more than once: redirect it inside, as in `-- sh -c 'COMMAND < FILE'`".into())
 }
 
 /// A command with its descendants. Dropping it kills them.

@@ -2,7 +2,7 @@
 //! old SDK or a mock. Such requests never arrive, so the cluster cannot see them. It also finds
 //! the seed file that the project has for local-kms.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use meridian_emulators::{LOCAL_KMS_ACCOUNT, MOTO_ACCOUNT};
@@ -11,20 +11,10 @@ use meridian_escape::{shell, terminal};
 use crate::app::project_file;
 use crate::result::RunResult;
 
-const ENTRIES_MAX: usize = 20_000;
 const BYTES_MAX: usize = 32 << 20;
 const YAML_FILES_MAX: usize = 1_000;
 const HINTS_MAX: usize = 4;
 
-const SKIPPED_FOLDERS: [&str; 7] = [
-    "build",
-    "dist",
-    "docs",
-    "node_modules",
-    "site-packages",
-    "target",
-    "vendor",
-];
 const EXTENSIONS: [&str; 24] = [
     "cjs",
     "cs",
@@ -61,14 +51,13 @@ const LOOPBACK_HOSTS: [&str; 4] = [
     "localhost.localstack.cloud:",
 ];
 
+const OTHER_SERVICES: &str = "cognito database ddb dynamo elastic kafka kinesis lambda minio mongo mysql opensearch otel otlp postgres redis s3 sns sqs ssm";
+
 const LOCAL_KMS_IMAGE: &str = "nsmithuk/local-kms";
 
 const PATTERNS: [(&str, Hint); 12] = [
-    (
-        LOCAL_KMS_IMAGE,
-        Hint::Emulator("local-kms", LOCAL_KMS_ACCOUNT),
-    ),
-    ("motoserver/moto", Hint::Emulator("moto", MOTO_ACCOUNT)),
+    (LOCAL_KMS_IMAGE, Hint::LocalKms),
+    ("motoserver/moto", Hint::Moto),
     (
         "github.com/aws/aws-sdk-go/service/kms\"",
         Hint::OldSdk("Go v1"),
@@ -88,8 +77,8 @@ const PATTERNS: [(&str, Hint); 12] = [
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Hint {
     FixedPort(u16),
-    /// Its name and its account.
-    Emulator(&'static str, &'static str),
+    LocalKms,
+    Moto,
     OwnEmulator,
     OldSdk(&'static str),
     Mock,
@@ -108,21 +97,52 @@ impl Hint {
             let line = line.to_ascii_lowercase();
             let is_endpoint = ["endpoint", "kms", "url:"]
                 .iter()
-                .any(|it| line.contains(it));
+                .any(|it| line.contains(it))
+                && !names_other_service(&line);
             (port > 0 && (is_endpoint || EMULATOR_PORTS.contains(&port)))
                 .then_some(Hint::FixedPort(port))
         })
     }
 
-    fn text(self) -> String {
+    fn text(self, root: &Path) -> String {
+        let emulator = |name: &str, account: &str| {
+            format!(
+                "runs {name}, which has its own account and no stale reads; for the same, add --default-account {account} --profile instant"
+            )
+        };
         match self {
             Hint::FixedPort(port) => format!("has a fixed endpoint; if the tests use it for KMS, add --listen {port}"),
-            Hint::Emulator(name, account) => format!("runs {name}, which has its own account and no stale reads; for the same, add --default-account {account} --profile instant"),
+            Hint::LocalKms => emulator("local-kms", &local_kms_account(root)),
+            Hint::Moto => emulator("moto", MOTO_ACCOUNT),
             Hint::OwnEmulator => "starts an emulator of its own; to test with Meridian, use the URL in AWS_ENDPOINT_URL_KMS instead".into(),
             Hint::OldSdk(name) => format!("uses the AWS SDK for {name}, which ignores AWS_ENDPOINT_URL_KMS; unless the code sets an endpoint, add --as-aws"),
             Hint::Mock => "mocks the KMS client, so its tests send no request".into(),
         }
     }
+}
+
+/// Whether a line in lower case sets the endpoint of something other than KMS.
+fn names_other_service(line: &str) -> bool {
+    let mut words = line.split(|it: char| !it.is_ascii_alphanumeric());
+    !line.contains("kms")
+        && words.any(|word| OTHER_SERVICES.split(' ').any(|it| word.starts_with(it)))
+}
+
+/// The account that the project gives local-kms, or else its default.
+fn local_kms_account(root: &Path) -> String {
+    let is_configuration =
+        |name: &str| [".yaml", ".yml", ".env"].iter().any(|it| name.contains(it));
+    let files = project_file::find(root, is_configuration);
+    let configured = files.iter().take(YAML_FILES_MAX).find_map(|path| {
+        let text = project_file::read(path);
+        let lines = text.lines().filter(|it| !it.trim_start().starts_with('#'));
+        let values = lines.filter_map(|it| Some(it.split_once("KMS_ACCOUNT_ID")?.1));
+        let mut numbers = values.flat_map(|it| it.split(|it: char| !it.is_ascii_digit()));
+        numbers
+            .find(|it| it.len() == LOCAL_KMS_ACCOUNT.len())
+            .map(str::to_owned)
+    });
+    configured.unwrap_or_else(|| LOCAL_KMS_ACCOUNT.to_owned())
 }
 
 /// One line for each hint that the run's flags do not cover, with its first place.
@@ -157,15 +177,14 @@ pub(super) fn hints(root: &Path, port: Option<u16>, as_aws: bool) -> Vec<String>
     places.retain(|hint, _| match hint {
         Hint::FixedPort(it) => Some(*it) != port,
         Hint::OldSdk(_) => !as_aws,
-        Hint::Emulator(..) | Hint::OwnEmulator | Hint::Mock => true,
+        Hint::LocalKms | Hint::Moto | Hint::OwnEmulator | Hint::Mock => true,
     });
     let places = places.iter().take(HINTS_MAX);
     places
         .map(|(hint, place)| {
-            let seed = matches!(hint, Hint::Emulator("local-kms", _))
-                .then(|| local_kms_seed_flag(root, |_| true));
+            let seed = (*hint == Hint::LocalKms).then(|| local_kms_seed_flag(root, |_| true));
             let seed = seed.flatten().map(|it| format!(" {it}"));
-            format!("{place} {}{}", hint.text(), seed.unwrap_or_default())
+            format!("{place} {}{}", hint.text(root), seed.unwrap_or_default())
         })
         .collect()
 }
@@ -180,7 +199,8 @@ impl RunResult {
         };
         let flag = local_kms_seed_flag(Path::new("."), has_one)?;
         Some(format!(
-            "to use the project's seed file for local-kms, add --default-account {LOCAL_KMS_ACCOUNT} {flag}"
+            "to use the project's seed file for local-kms, add --default-account {} {flag}",
+            local_kms_account(Path::new("."))
         ))
     }
 }
@@ -226,26 +246,8 @@ fn mounted_files(compose_file: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Breadth first, without following links.
 fn source_files(root: &Path) -> Vec<PathBuf> {
-    let (mut folders, mut files) = (VecDeque::from([root.to_owned()]), Vec::new());
-    let mut left = ENTRIES_MAX;
-    while let Some(folder) = folders.pop_front() {
-        let entries = folder.read_dir().into_iter().flatten().flatten();
-        let mut entries: Vec<_> = entries.take(left).collect();
-        left -= entries.len();
-        entries.sort_by_key(std::fs::DirEntry::file_name);
-        for entry in entries {
-            let name = entry.file_name().to_string_lossy().into_owned();
-            if entry.file_type().is_ok_and(|it| it.is_dir()) {
-                let is_hidden = name.starts_with('.') && name != ".github";
-                if !is_hidden && !SKIPPED_FOLDERS.contains(&name.as_str()) {
-                    folders.push_back(entry.path());
-                }
-            } else if name.split('.').skip(1).any(|it| EXTENSIONS.contains(&it)) {
-                files.push(entry.path());
-            }
-        }
-    }
-    files
+    project_file::find(root, |name| {
+        name.split('.').skip(1).any(|it| EXTENSIONS.contains(&it))
+    })
 }

@@ -10,7 +10,7 @@ use meridian_scenario::{Phase, TestFault};
 use crate::trace::{Trace, TracedRequest, audit};
 
 /// By the type of item, and by whether it was added. An item that came and went is not counted.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Balance(pub BTreeMap<(Item, bool), usize>);
 
 impl Balance {

@@ -23,7 +23,7 @@ impl Report {
             })
         });
         let (verdict, extent) = self.summary();
-        json!({
+        let mut document = json!({
             "status": self.status(),
             "survives": self.status() == Status::Survived,
             "complete": self.is_complete(),
@@ -39,10 +39,25 @@ impl Report {
             "sites": sites.collect::<Vec<_>>(),
             "cases": self.cases(fail_on),
             "not_tried": self.not_tried_names(),
+            "merged": self.merged(),
             "tests": self.tests,
             "runs": self.runs,
             "seconds": self.took.as_secs_f64(),
             "calm_seconds": self.fault_free_took.as_secs_f64(),
-        })
+        });
+        remove_internal_fields(&mut document);
+        document
+    }
+}
+
+/// Findings and races have such fields only for a saved hunt.
+fn remove_internal_fields(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|name, _| !name.starts_with("internal_"));
+            fields.values_mut().for_each(remove_internal_fields);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_internal_fields),
+        _ => {}
     }
 }

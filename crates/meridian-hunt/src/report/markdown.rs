@@ -3,7 +3,7 @@
 use meridian_escape::{markdown, markdown_code, markdown_code_block};
 
 use super::{Cell, Report};
-use crate::finding::{Finding, Severity};
+use crate::finding::Severity;
 
 impl Report {
     pub fn markdown(&self, command: &str) -> String {
@@ -22,9 +22,9 @@ impl Report {
         for note in &self.notes {
             text += &format!("\n{}\n", markdown(note));
         }
-        let mut findings: Vec<&Finding> = self.findings.iter().filter(|it| !it.accepted).collect();
-        findings.sort_by_key(|it| std::cmp::Reverse(it.severity));
-        for finding in findings.iter().filter(|it| !it.is_giving_up()) {
+        let groups = self.groups();
+        for group in groups.iter().filter(|it| !it[0].is_giving_up()) {
+            let finding = group[0];
             let severity = if finding.severity == Severity::Error {
                 "Error"
             } else {
@@ -35,7 +35,8 @@ impl Report {
                 finding.id,
                 markdown(&finding.title())
             );
-            for (label, value) in finding.details() {
+            let members = group[1..].iter().map(|it| ("also", it.as_group_member()));
+            for (label, value) in finding.details().into_iter().chain(members) {
                 text += &match label {
                     "advice" => format!("- {label}: {value}\n"),
                     // A code span would turn a line break of the command into a space.
@@ -46,7 +47,11 @@ impl Report {
                 };
             }
         }
-        let mut giving_up = findings.iter().filter(|it| it.is_giving_up()).peekable();
+        let mut giving_up = groups
+            .iter()
+            .flatten()
+            .filter(|it| it.is_giving_up())
+            .peekable();
         if let Some(first) = giving_up.peek() {
             text += &format!(
                 "\n#### Warnings: calls that give up\n\n{}\n\n",

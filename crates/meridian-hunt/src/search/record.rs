@@ -13,6 +13,7 @@ use crate::cause::{Cause, Rule, place};
 use crate::describe::sentence;
 use crate::finding::{Finding, Location, Severity, request_words};
 use crate::gaps::{HALVING_UNFINISHED, UNCONFIRMED};
+use crate::group::group_key;
 use crate::plan::State;
 use crate::report::Unconfirmed;
 use crate::runner::Run;
@@ -63,6 +64,7 @@ impl Search<'_> {
             .retain(|it| it.id != finding.id || it.severity >= finding.severity);
         if let Some(known) = progress.findings.iter_mut().find(|it| it.id == finding.id) {
             known.add_also(&finding);
+            self.options.baseline.apply_to(known);
             return Ok(());
         }
         drop(progress);
@@ -109,9 +111,16 @@ impl Search<'_> {
             .iter()
             .map(|it| progress.plan.candidates[it.candidate].state);
         if states.any(|it| matches!(it, State::NotTried(UNCONFIRMED | HALVING_UNFINISHED))) {
-            let finding = self.finding(problem, &trial.faults()[problem.blamed..=problem.blamed]);
+            let mut faults = trial.faults();
+            if problem.is_direct {
+                faults = vec![faults.swap_remove(problem.blamed)];
+            }
+            let finding = self.finding(problem, &faults);
             progress.unconfirmed.push(Unconfirmed {
-                call: finding.call(),
+                call: match trial.0.len() > 1 && !problem.is_direct {
+                    true => "one of these requests".into(),
+                    false => finding.call(),
+                },
                 name: finding.name,
                 test: finding.test,
                 failure: finding.failure,
@@ -152,7 +161,7 @@ impl Search<'_> {
         let problem = Problem {
             cause,
             released_id: None,
-            stackless_ids: Vec::new(),
+            earlier_ids: Vec::new(),
             rests_on_text: false,
             hides_cause: false,
             is_silent: true,
@@ -167,6 +176,9 @@ impl Search<'_> {
             race: None,
             waited: None,
             wait: None,
+            stops_at_error: false,
+            needs_every_region: false,
+            real_time_needed: None,
         };
         let finding = Finding {
             name: "no fault at all".into(),
@@ -187,10 +199,7 @@ impl Search<'_> {
     /// A finding without its files.
     fn finding(&self, problem: &Problem, faults: &[TestFault]) -> Finding {
         let (Cause { rule, id }, scope) = (problem.cause.clone(), &problem.fatal.scope);
-        let aliases = || problem.released_id.iter().chain(&problem.stackless_ids);
-        let accepted = aliases()
-            .chain([&id])
-            .any(|it| self.options.baseline.accepts(it));
+        let aliases = || problem.released_id.iter().chain(&problem.earlier_ids);
         Finding {
             severity: problem.severity,
             kind: None,
@@ -212,14 +221,20 @@ impl Search<'_> {
             aliases: aliases().filter(|it| **it != id).cloned().collect(),
             request: request_words(&problem.fatal),
             failure: problem.error.chars().take(500).collect(),
-            advice: advice(problem, faults.get(problem.blamed)),
+            advice: advice(problem, faults.get(problem.blamed)).to_owned(),
             rests_on_text: problem.rests_on_text,
             hides_cause: problem.hides_cause,
             entry: problem.fatal.path().last().map(Location::from),
             link: rule.link(),
             also: Vec::new(),
             sometimes: false,
-            accepted,
+            accepted: false,
+            newer_than_baseline: false,
+            rests_on_skipped_time: problem.real_time_needed.is_some(),
+            stops_at_error: problem.stops_at_error,
+            needs_every_region: problem.needs_every_region,
+            group_key: group_key(problem),
+            group: id.clone(),
             output: Default::default(),
             scenario: Default::default(),
             again: String::new(),
@@ -240,9 +255,18 @@ impl Search<'_> {
         (scenario.name, scenario.about) = (finding.id.clone(), finding.title());
         (scenario.tests, scenario.test_faults) = (tests, faults);
         scenario.limits.extend(limit);
-        [finding.scenario, finding.output] =
-            self.progress.borrow_mut().files.write(&scenario, output)?;
+        [finding.scenario, finding.output] = self.files.borrow_mut().write(&scenario, output)?;
         finding.again = (self.options.again)(&finding.scenario);
+        self.options.baseline.apply_to(&mut finding);
+        if let Some(first) = self
+            .progress
+            .borrow()
+            .findings
+            .iter()
+            .find(|it| it.group_key == finding.group_key)
+        {
+            finding.group.clone_from(&first.group);
+        }
         (self.options.on_event)(Event::Finding(&finding));
         self.progress.borrow_mut().findings.push(finding);
         Ok(())

@@ -2,19 +2,21 @@
 //! reacts to faults.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt as _;
+use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::task::Poll;
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
-use meridian_harness::Target;
 use meridian_harness::app::Exit;
 use meridian_harness::trace::{
     AttemptEnd, Category, Returned, TestFailure, TestOutcome, TestRecord, Trace, TracedRequest,
 };
 use meridian_harness::write_effect::{ItemChange, WriteEffect};
+use meridian_harness::{SkipWaits, Target};
 use meridian_scenario::planned_fault::SDK_ATTEMPTS;
 use meridian_scenario::test_fault::Item;
 use meridian_scenario::{TestEffect, TestFault};
@@ -61,12 +63,19 @@ pub struct Situation<'a> {
     pub faults: Vec<&'a TestFault>,
     /// The fault-free run has the number 1.
     pub run: u64,
+    pub has_skipped_time: bool,
 }
 
 pub struct Scripted<'a> {
     pub fault_free: Trace,
     pub script: &'a dyn Fn(&Situation<'_>) -> Reaction,
     pub lost_plugin: Option<&'static str>,
+    pub baseline: Baseline,
+    pub continues: bool,
+    pub source_hash: u64,
+    /// By each run with faults that may skip time.
+    pub skipped_ms: u64,
+    directory: tempfile::TempDir,
     /// Each run takes one second.
     runs: Cell<u64>,
 }
@@ -77,6 +86,11 @@ impl<'a> Scripted<'a> {
             fault_free: trace(fault_free),
             script,
             lost_plugin: None,
+            baseline: Baseline::default(),
+            continues: false,
+            source_hash: 0,
+            skipped_ms: 0,
+            directory: tempfile::tempdir().expect("a directory"),
             runs: Cell::new(0),
         }
     }
@@ -87,16 +101,20 @@ impl<'a> Scripted<'a> {
 
     pub fn hunt_within(&self, only: &[Kind], runs: u64, jobs: usize) -> Report {
         self.runs.set(0);
-        let directory = tempfile::tempdir().expect("a directory");
+        let mut plan = meridian_harness::Plan::for_command(&[], Target::New(Box::default()));
+        plan.app.skip_waits = SkipWaits::WithPlugin;
         let options = Options {
-            plan: meridian_harness::Plan::for_command(&[], Target::New(Box::default())),
+            plan,
+            continues: self.continues,
+            settings: String::new(),
+            inputs: Vec::new(),
             budget: Duration::from_secs(runs),
             budget_excludes_build: false,
             only: only.to_vec(),
             jobs,
             before_each: None,
-            baseline: &Baseline::default(),
-            directory: Some(directory.path().to_owned()),
+            baseline: &self.baseline,
+            directory: Some(self.directory.path().to_owned()),
             again: &|_| String::new(),
             on_event: &|_| {},
         };
@@ -104,7 +122,8 @@ impl<'a> Scripted<'a> {
     }
 
     /// Adds the test to the trace, and returns its reaction.
-    fn run_test(&self, test: &str, faults: &[TestFault], trace: &mut Trace) -> Reaction {
+    fn run_test(&self, test: &str, faults: &[TestFault], run: &mut Run) -> Reaction {
+        let trace = &mut run.trace;
         let own = || {
             faults
                 .iter()
@@ -115,6 +134,7 @@ impl<'a> Scripted<'a> {
             test,
             faults: own().map(|it| it.1).collect(),
             run: self.runs.get(),
+            has_skipped_time: run.time.skipped_ms > 0,
         };
         let reaction = (self.script)(&situation);
         let requests = self.fault_free.requests.iter().rev();
@@ -267,6 +287,9 @@ impl RunExecutor for Scripted<'_> {
             ..Run::default()
         };
         run.trace.triggers = vec![None; request.faults.len()];
+        if request.skip_waits != SkipWaits::Never && !request.faults.is_empty() {
+            run.time.skipped_ms = self.skipped_ms;
+        }
         let mut has_failed = false;
         for test in self
             .fault_free
@@ -274,8 +297,7 @@ impl RunExecutor for Scripted<'_> {
             .keys()
             .filter(|it| request.tests.is_empty() || request.tests.contains(it))
         {
-            has_failed |=
-                self.run_test(test, &request.faults, &mut run.trace) == Reaction::FailsRunner;
+            has_failed |= self.run_test(test, &request.faults, &mut run) == Reaction::FailsRunner;
         }
         has_failed |= run.failed_tests().next().is_some();
         run.exit = Some(Exit::Status(ExitStatus::from_raw(
@@ -298,6 +320,10 @@ impl RunExecutor for Scripted<'_> {
             }
         });
         finished.map(|()| Ok(run)).boxed_local()
+    }
+
+    fn source_hashes(&self, _: &Trace, _: &[PathBuf]) -> BTreeMap<String, u64> {
+        [("app".to_owned(), self.source_hash)].into()
     }
 
     fn elapsed(&self) -> Duration {

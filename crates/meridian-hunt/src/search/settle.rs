@@ -1,16 +1,19 @@
 //! Updates the plan after a trial: what is done, what another test has to try, and what follows.
 
 use meridian_harness::trace::{AttemptEnd, TracedRequest};
+use meridian_scenario::TestEffect;
 
 use super::Search;
 use crate::cause::Rule;
 use crate::finding::Severity;
 use crate::gaps::{NOT_REACHED, OUTLASTED, SKIPPED, TEST_TIMEOUT};
 use crate::kind::{Kind, OnFailure};
+use crate::merging::Reaction;
 use crate::plan::State;
 use crate::rules::longest_delay::is_longest_delay;
 use crate::runner::Run;
 use crate::schedule::Trial;
+use crate::suite::{is_use, is_write};
 use crate::verdict::{Evidence, Problem, Verdict};
 
 /// How many more tests get a fault whose error or timeout the application swallowed.
@@ -45,10 +48,54 @@ fn successes(run: &Run, like: &TracedRequest) -> usize {
         .trace
         .requests
         .iter()
-        .filter(|it| it.scope == like.scope && it.stack == like.stack);
+        .filter(|it| it.scope == like.scope && it.has_stack_of(like));
     at_line
         .filter(|it| *it.end() == AttemptEnd::Succeeded)
         .count()
+}
+
+/// Whether the application repeated the refused request until it succeeded, perhaps together with
+/// other requests that it also sends without a fault.
+fn retries_its_step(evidence: &Evidence<'_>) -> bool {
+    let requests = evidence.requests();
+    let refused = requests[0];
+    let Some(served) = requests
+        .iter()
+        .position(|it| it.repeats(refused) && !it.end().is_injected())
+    else {
+        return false;
+    };
+    let is_usual = |request: &&TracedRequest| {
+        let mut usual = evidence.fault_free.trace.requests.iter();
+        usual.any(|it| {
+            (&it.scope, &it.operation, &it.region)
+                == (&request.scope, &request.operation, &request.region)
+                && request.has_stack_of(it)
+        })
+    };
+    // Time has passed under the fault, so a loop may have polled less often.
+    let may_be_poll = !is_write(refused) && !is_use(refused);
+    !refused.path().is_empty()
+        && requests[..served]
+            .iter()
+            .all(|it| it.may_share_call_with(refused) && is_usual(it))
+        && (may_be_poll
+            || successes(evidence.run, refused) == successes(evidence.fault_free, refused))
+}
+
+fn reaction(evidence: &Evidence<'_>, problem: Option<&Problem>) -> Reaction {
+    let requests = evidence.requests();
+    let only_repeats = || {
+        let mut own = requests
+            .iter()
+            .filter(|it| it.shares_faults_with(requests[0]));
+        own.all(|it| it.repeats(requests[0]))
+    };
+    match problem.map(|it| (it.cause.rule, it.is_direct)) {
+        None | Some((Rule::SlowFailover, _)) if retries_its_step(evidence) => Reaction::Retries,
+        Some((Rule::GivesUp | Rule::NoFailover, true)) if only_repeats() => Reaction::GivesUp,
+        _ => Reaction::Other,
+    }
 }
 
 impl Search<'_> {
@@ -103,21 +150,52 @@ impl Search<'_> {
             match began {
                 true if self.retry_elsewhere(&single, evidence) => {}
                 true => self.set_state(&single, State::Survived),
-                false => self.miss(&single, was_alone && trial.0.len() == 1),
+                false => {
+                    self.move_operator_earlier(&single, evidence);
+                    self.miss(&single, was_alone && trial.0.len() == 1);
+                }
             }
+        }
+    }
+
+    /// An operator changes only a key at rest. If one line calls several regions at once, the
+    /// request that came first without faults may usually come second.
+    fn move_operator_earlier(&self, trial: &Trial, evidence: &Evidence<'_>) {
+        let candidates = &mut self.progress.borrow_mut().plan.candidates;
+        let [fault] = &mut candidates[trial.0[0].candidate].placements[0].faults[..] else {
+            return;
+        };
+        let requests = &evidence.run.trace.requests;
+        if let TestEffect::Operator(_) = fault.effect
+            && let Some(planned) = requests
+                .iter()
+                .filter(|it| it.is_counted_by(fault))
+                .nth(fault.call - 1)
+            && let Some(first) = requests[..planned.index].last()
+            && (&first.scope, &first.stack, &first.operation)
+                == (&planned.scope, &planned.stack, &planned.operation)
+        {
+            fault.region = first.region.to_string();
+            fault.call = requests[..planned.index]
+                .iter()
+                .filter(|it| it.is_counted_by(fault))
+                .count();
         }
     }
 
     /// For a trial whose test had others too. Anything but a retry needs the test to itself.
     pub(super) fn settle_shared(&self, trial: &Trial, evidence: &Evidence<'_>, verdict: &Verdict) {
         let index = trial.0[0].candidate;
-        let site = self.progress.borrow().plan.candidates[index]
-            .site
-            .frame
-            .clone();
-        // Time has passed under the other faults, so a loop may have polled less often.
-        let is_at_site = || self.suite.frame(evidence.requests()[0]) == site.as_ref();
-        if matches!(verdict, Verdict::Survived) && retries(evidence) && is_at_site() {
+        let candidate = self.progress.borrow().plan.candidates[index].clone();
+        let has_coped = || match &candidate.race {
+            Some(race) => evidence.tested_races(race).contains(&race.id),
+            // Time has passed under the other faults, so a loop may have polled less often.
+            None => {
+                self.suite.frame(evidence.requests()[0]) == candidate.site.frame.as_ref()
+                    && (retries(evidence) || retries_its_step(evidence))
+            }
+        };
+        if matches!(verdict, Verdict::Survived) && has_coped() {
             return self.settle(trial, evidence, verdict, false);
         }
         let candidate = &mut self.progress.borrow_mut().plan.candidates[index];
@@ -169,6 +247,12 @@ impl Search<'_> {
     ) {
         let plan = &mut self.progress.borrow_mut().plan;
         let kind = plan.candidates[trial.0[0].candidate].kind;
+        if let (Some(error), Some(_)) = (
+            plan.candidates[trial.0[0].candidate].error,
+            evidence.trigger(0),
+        ) {
+            plan.reactions.add(error, reaction(evidence, problem));
+        }
         let is_trigger = |it: &Problem| evidence.trigger(0) == Some(it.fatal.index);
         let is_waiting = problem.is_some_and(|it| it.cause.rule == Rule::Undecided)
             && evidence.run.was_stopped_in(trial.test());

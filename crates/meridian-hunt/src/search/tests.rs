@@ -10,6 +10,7 @@ use super::scripted::Reaction::{
     self, FailsRunner, Handles, Outlasts, Raises, Returns, SkipsTest, Sleeps, Swallows,
 };
 use super::scripted::{Scripted, Situation};
+use crate::baseline::Baseline;
 use crate::finding::Severity;
 use crate::kind::Kind;
 use crate::plan::State;
@@ -245,11 +246,16 @@ fn complete_hunts_agree_and_include_the_findings_of_each_test_alone() {
             }
         };
         let mut suite = Scripted::new(&tests.join(";"), &script);
-        let all = ids(&suite.hunt(&[]));
+        // Each error gets a random reaction here, so none may be merged.
+        let all = ids(&suite.hunt(&Kind::selected(&[])));
         for (name, record) in &mut suite.fault_free.tests {
             record.duration = Duration::from_secs(draw(name, 30) as u64);
         }
-        assert_eq!(ids(&suite.hunt_within(&[], 10_000, 3)), all, "seed {seed}");
+        assert_eq!(
+            ids(&suite.hunt_within(&Kind::selected(&[]), 10_000, 3)),
+            all,
+            "seed {seed}"
+        );
         for test in &tests {
             let alone = ids(&Scripted::new(test, &script).hunt(&[]));
             assert!(alone.is_subset(&all), "seed {seed}: {test}");
@@ -570,4 +576,144 @@ fn a_client_that_retries_gets_many_refusals_in_one_run_and_each_failure_alone() 
         .iter()
         .filter_map(|it| Some(it.location.as_ref()?.line));
     assert_eq!(lines.collect::<Vec<_>>(), [3]);
+}
+
+const FOUR_LINES: &str =
+    "a us Encrypt app:1; a us Decrypt app:2; a us Sign app:3; a us Verify app:4";
+
+fn is_lasting_error(fault: &TestFault) -> bool {
+    matches!(
+        fault.effect,
+        TestEffect::Refuse { attempts: 2.., .. } | TestEffect::Disconnect
+    )
+}
+
+#[test]
+fn errors_are_merged_only_where_a_path_reacts_as_its_client_does() {
+    let merged_at = |script: &dyn Fn(&Situation<'_>) -> Reaction, only: &[Kind]| {
+        let candidates = Scripted::new(FOUR_LINES, script).hunt(only).plan.candidates;
+        let merged = candidates
+            .into_iter()
+            .filter(|it| it.state == State::Merged);
+        merged
+            .map(|it| it.site.operation)
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    let raises = when(is_lasting_error, Raises);
+    assert_eq!(
+        merged_at(&raises, &[]),
+        "Decrypt Decrypt Sign Sign Verify Verify"
+    );
+    assert_eq!(merged_at(&raises, &[Kind::PersistentErrors]), "");
+    assert_eq!(merged_at(&|_| Handles, &[]), "");
+    let handles_sign = when(|it| is_lasting_error(it) && it.operation != "Sign", Raises);
+    assert_eq!(
+        merged_at(&handles_sign, &[]),
+        "Decrypt Decrypt Verify Verify"
+    );
+    let handles_disconnect = when(
+        |it| is_lasting_error(it) && it.effect != TestEffect::Disconnect,
+        Raises,
+    );
+    assert_eq!(merged_at(&handles_disconnect, &[]), "Decrypt Sign Verify");
+}
+
+#[test]
+fn continued_hunts_give_the_findings_of_one_long_hunt() {
+    let requests = format!("{NEW_ALIAS}; b us Decrypt app:3 replicated; c us ListKeys app:4");
+    for reaction in [Raises, WRONG, Swallows, Reaction::Retries] {
+        let script = when(|_| true, reaction);
+        let long = Scripted::new(&requests, &script).hunt(&[]);
+        for budget in 8..12 {
+            let mut suite = Scripted::new(&requests, &script);
+            suite.continues = true;
+            let mut hunts = (0..50).map(|_| suite.hunt_within(&[], budget, 1));
+            assert!(!hunts.next().unwrap().is_complete());
+            let last = hunts.find(Report::is_complete).unwrap();
+            assert_eq!(ids(&last), ids(&long));
+            let [one, other] = [&last, &long].map(|it| it.json(Severity::Error));
+            assert_eq!(one["races"], other["races"]);
+            assert!(!one.to_string().contains("internal_"));
+        }
+    }
+}
+
+#[test]
+fn a_hunt_starts_again_after_a_change_to_the_code() {
+    let mut suite = Scripted::new(FOUR_LINES, &|_| Handles);
+    suite.continues = true;
+    let tried = |suite: &Scripted<'_>| -> usize {
+        let report = suite.hunt_within(&[Kind::PersistentErrors], 3, 1);
+        report.kinds().iter().map(|it| it.tried).sum()
+    };
+    assert_eq!([tried(&suite), tried(&suite)], [2, 4]);
+    suite.source_hash += 1;
+    assert_eq!(tried(&suite), 2);
+}
+
+#[test]
+fn a_failure_after_skipped_time_is_an_error_only_if_real_time_has_it_too() {
+    let hunt = |skipped_ms, script: &dyn Fn(&Situation<'_>) -> Reaction| {
+        let mut suite = Scripted::new(ENCRYPT, script);
+        suite.skipped_ms = skipped_ms;
+        let report = suite.hunt(&[Kind::RefusedCalls]);
+        (
+            report.status(),
+            report.findings.iter().any(|it| it.rests_on_skipped_time),
+        )
+    };
+    let reads_native_clock = |it: &Situation<'_>| if it.has_skipped_time { WRONG } else { Handles };
+    assert_eq!(hunt(3_000, &reads_native_clock), (Status::Survived, false));
+    assert_eq!(hunt(31_000, &reads_native_clock), (Status::Failed, true));
+    assert_eq!(hunt(3_000, &when(|_| true, WRONG)), (Status::Failed, false));
+    assert_eq!(
+        hunt(31_000, &when(|_| true, Raises)),
+        (Status::Failed, false)
+    );
+}
+
+#[test]
+fn a_rule_fails_a_baseline_only_once_that_knows_it() {
+    let script = when(|_| true, Raises);
+    let mut suite = Scripted::new("a us WatchKeySet app:1", &script);
+    let updated = Baseline::default().updated(&hunt(Kind::Streams, ENCRYPT, Handles));
+    let released = "# Accepted findings of `meridian hunt`, format 1: one ID per line.";
+    for (text, fails) in [("", false), (released, false), (&updated, true)] {
+        suite.baseline = Baseline::parse(text).unwrap();
+        let report = suite.hunt(&[Kind::Streams]);
+        assert_eq!(
+            (report.groups().len(), report.fails_on(Severity::Warning)),
+            (1, fails)
+        );
+    }
+}
+
+#[test]
+fn lost_responses_and_races_come_first() {
+    let report =
+        Scripted::new(&format!("{NEW_ALIAS} replicated"), &|_| Handles).hunt_within(&[], 3, 1);
+    let tried = report
+        .kinds()
+        .into_iter()
+        .filter(|it| it.tried > 0)
+        .map(|it| it.kind);
+    assert_eq!(
+        tried.collect::<Vec<_>>(),
+        [Kind::StaleRead, Kind::LostResponse]
+    );
+}
+
+#[test]
+fn an_unconfirmed_failure_names_all_faults_that_may_be_its_cause() {
+    let script = when(|it| it.operation == "CreateGrant", WRONG);
+    let suite = Scripted::new(
+        "a us CreateGrant app:1; a us EnableKeyRotation app:2",
+        &script,
+    );
+    let name = &suite.hunt_within(&[Kind::LostResponse], 2, 1).unconfirmed[0].name;
+    assert!(
+        name.contains("CreateGrant") && name.contains("EnableKeyRotation"),
+        "{name}"
+    );
 }

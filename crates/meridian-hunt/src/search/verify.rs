@@ -183,6 +183,14 @@ impl Search<'_> {
         (problem, run): (Problem, Run),
         sometimes: bool,
     ) -> anyhow::Result<()> {
+        if !sometimes && !self.is_known(&problem) && self.needs_real_time(&problem) {
+            return match self.repeat_in_real_time(trial).await? {
+                Some((problem, run)) if self.control(trial).await? => {
+                    self.record(trial, &problem, &run, false)
+                }
+                _ => Ok(()),
+            };
+        }
         if !problem.is_direct
             && !self.is_known(&problem)
             && (sometimes || problem.severity == Severity::Error)

@@ -72,7 +72,7 @@ fn words(evidence: &Evidence<'_>) -> String {
         it.damage.is_some(),
         released.unwrap_or_default().0,
         it.cause.id,
-        it.stackless_ids.join(","),
+        it.earlier_ids.join(","),
         it.error,
     )
 }

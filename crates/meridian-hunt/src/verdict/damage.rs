@@ -7,6 +7,7 @@ use meridian_harness::trace::{AttemptEnd, Returned, Trace, TracedRequest};
 use meridian_kms::Operation;
 use meridian_scenario::test_fault::Item;
 
+use super::failed_test::last_unhandled;
 use super::{Damage, Evidence, Problem};
 use crate::cause::Rule;
 use crate::finding::Severity;
@@ -55,7 +56,11 @@ impl Evidence<'_> {
             };
             Some((severity, damage))
         });
-        let (severity, damage) = differences.min_by_key(|it| (Reverse(it.0), it.1.change))?;
+        // A missing key explains its missing policy and tags.
+        let is_missing_key =
+            |it: &Damage| it.change == (Item::Keys, ADDED) && it.actual < it.expected;
+        let (severity, damage) =
+            differences.min_by_key(|it| (Reverse(it.0), !is_missing_key(&it.1), it.1.change))?;
         let error = format!(
             "the test passes, but {}: {} instead of {}",
             words(damage.change),
@@ -68,11 +73,35 @@ impl Evidence<'_> {
             Rule::Damage
         };
         let problem = self.problem(rule, fault, trigger, false, error);
+        let failed = last_unhandled(&self.requests(), self.suite)
+            .filter(|_| damage.actual < damage.expected);
+        let is_printed = |code: &str| test.is_none() && self.run.output.contains(code);
+        let fatal = failed.unwrap_or(trigger);
         Some(Problem {
             severity: severity.min(problem.severity),
+            fatal: fatal.clone(),
+            frame: self.suite.frame(fatal).cloned(),
+            race: self.race_of(fault, fatal),
+            stops_at_error: failed.is_some_and(|it| self.stops_after(it)),
+            is_silent: problem.is_silent
+                && !failed
+                    .and_then(|it| it.end().code())
+                    .is_some_and(is_printed),
             damage: Some(damage),
             ..problem
         })
+    }
+
+    /// Whether the request that usually follows a failed one was never sent.
+    fn stops_after(&self, failed: &TracedRequest) -> bool {
+        let is_same_line = |one: &TracedRequest, other: &TracedRequest| {
+            (&one.stack, &one.operation) == (&other.stack, &other.operation)
+        };
+        let mut usual =
+            same_call(&self.fault_free.trace, failed).skip_while(|it| !is_same_line(it, failed));
+        let mut later = same_call(&self.run.trace, failed).filter(|it| it.index > failed.index);
+        let next = usual.find(|it| !is_same_line(it, failed));
+        !later.any(|it| is_same_line(it, failed) || next.is_some_and(|next| is_same_line(it, next)))
     }
 
     /// For an application that has given up. Work that is not done is no damage, but a temporary

@@ -37,7 +37,7 @@ impl Evidence<'_> {
         };
         if let Some((rule, request, error)) = found {
             let mut problem = self.problem(rule, fault, request, false, error);
-            problem.is_direct = true;
+            (problem.is_direct, problem.real_time_needed) = (true, None);
             return Some(problem);
         }
         if self.fault_kinds[fault] == Kind::ExpiredMaterial

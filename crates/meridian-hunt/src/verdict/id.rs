@@ -1,6 +1,7 @@
 //! The ID of a problem, and the coarser one that release 490d2475 gave it.
 
 use meridian_harness::trace::{AttemptEnd, TracedRequest};
+use meridian_scenario::test_fault::OperatorAction;
 
 use super::Evidence;
 use super::error_text::{is_assertion, is_crash};
@@ -57,7 +58,28 @@ fn functions(request: &TracedRequest) -> Vec<&str> {
     places.into_iter().flat_map(<[&str; 2]>::from).collect()
 }
 
+/// These are part of IDs, so they must never change.
+pub(super) fn action_name(action: OperatorAction) -> &'static str {
+    match action {
+        OperatorAction::RotateImported => "RotateImported",
+        OperatorAction::LeavePending => "LeavePending",
+        OperatorAction::MoveAliases => "MoveAliases",
+        OperatorAction::MovePrimary => "MovePrimary",
+        OperatorAction::AddReplica => "AddReplica",
+        OperatorAction::AwaitExpiry => "AwaitExpiry",
+    }
+}
+
 impl Evidence<'_> {
+    /// Up to 0.3.0, a lost CreateKey that was not retried had the rule `no-retries`.
+    pub(super) fn ids_as_no_retries(&self, fatal: &TracedRequest, in_fixture: bool) -> Vec<String> {
+        let qualifiers = Vec::from_iter(in_fixture.then_some("fixture"));
+        let mut ids = self.stackless_ids(Rule::NoRetries, [fatal; 2], &qualifiers);
+        ids.extend(self.released_id(Rule::NoRetries, fatal, fatal, in_fixture));
+        ids.push(cause(Rule::NoRetries, fatal, fatal, &qualifiers).id);
+        ids
+    }
+
     pub(super) fn stackless_ids(
         &self,
         rule: Rule,

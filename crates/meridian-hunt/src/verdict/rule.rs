@@ -6,10 +6,11 @@ use meridian_scenario::TestEffect;
 use meridian_scenario::test_fault::OperatorAction;
 
 use super::Evidence;
-use super::error_text::{blames_data, wraps};
+use super::error_text::{blames_data, summary, wraps};
 use super::failed_test::FailedTest;
 use crate::cause::Rule;
 use crate::finding::Severity;
+use crate::kind::Kind;
 use crate::kind::OnFailure::{AfterRetry, Is, Outage, Unusable};
 use crate::rules::THROTTLED;
 use crate::rules::contract::is_next_key;
@@ -18,9 +19,67 @@ use crate::suite::{is_use, is_write};
 /// An application that sends this many more requests than without the fault has polled in vain.
 const POLLS_IN_VAIN: usize = 8;
 
+pub(super) struct Classification<'a> {
+    pub rule: Rule,
+    pub severity: Severity,
+    /// The request to blame.
+    pub request: &'a TracedRequest,
+    pub error: String,
+}
+
 impl Evidence<'_> {
     /// Nothing if the application did the right thing, and its test merely expects more.
-    pub(super) fn rule(&self, test: &FailedTest<'_>) -> Option<Rule> {
+    pub(super) fn classify<'t>(
+        &'t self,
+        test: &FailedTest<'t>,
+        in_fixture: bool,
+    ) -> Option<Classification<'t>> {
+        let (reaction, error) = (self.rule(test)?, summary(&test.error));
+        let is_outage = matches!(
+            self.properties(test.blamed).on_failure,
+            Outage | Unusable(_)
+        );
+        let (rule, request, error) = if matches!(reaction, Rule::GivesUp | Rule::NoFailover)
+            && let Some(left) = self.unfinished_change(test.fatal)
+        {
+            (Rule::Damage, test.fatal, format!("{left}: {error}"))
+        } else if is_outage
+            && reaction.is_warning()
+            && let Some(fallback) = self.rejected_fallback(test.fatal)
+        {
+            (Rule::ErrorHandling, fallback, error)
+        } else {
+            (reaction, test.fatal, error)
+        };
+        let observed = self.observed_severity(test, rule).filter(|_| !in_fixture);
+        let severity = observed.unwrap_or_else(|| self.default_severity(rule, request, in_fixture));
+        Some(Classification {
+            rule,
+            severity,
+            request,
+            error,
+        })
+    }
+
+    pub(super) fn default_severity(
+        &self,
+        rule: Rule,
+        request: &TracedRequest,
+        in_fixture: bool,
+    ) -> Severity {
+        let is_chosen = rule == Rule::NoFailover && self.suite.chooses_regions(&request.scope.test);
+        match in_fixture
+            || is_chosen
+            || self.is_rare
+            || rule.is_warning()
+            || self.kind == Kind::Streams
+        {
+            true => Severity::Warning,
+            false => Severity::Error,
+        }
+    }
+
+    fn rule(&self, test: &FailedTest<'_>) -> Option<Rule> {
         let (fatal, first) = (test.fatal, test.requests[0]);
         let effect = &self.faults[test.blamed].effect;
         let is_broken = test.category == Some(Category::Crash) || test.was_stopped;
@@ -65,7 +124,7 @@ impl Evidence<'_> {
     }
 
     /// Where what KMS saw decides, and not the rule or the fault.
-    pub(super) fn severity(&self, test: &FailedTest<'_>, rule: Rule) -> Option<Severity> {
+    fn observed_severity(&self, test: &FailedTest<'_>, rule: Rule) -> Option<Severity> {
         let trigger = self.trigger_request(test.blamed);
         match self.faults[test.blamed].effect {
             TestEffect::Operator(OperatorAction::MovePrimary) if rule == Rule::OperatorChange => {

@@ -28,9 +28,20 @@ type KeysBySize = [VecDeque<Arc<WrappingKey>>; SPECS.len()];
 
 /// Wrapping keys that no cluster uses any more. Clones share them.
 #[derive(Clone, Default)]
-pub struct SpareWrappingKeys(Arc<Mutex<KeysBySize>>);
+pub struct SpareWrappingKeys {
+    keys: Arc<Mutex<KeysBySize>>,
+    only_requested_sizes: bool,
+}
 
 impl SpareWrappingKeys {
+    /// For a short-lived cluster, in which keys of the other sizes would take most of the CPU time.
+    pub fn only_requested_sizes(&self) -> SpareWrappingKeys {
+        SpareWrappingKeys {
+            keys: self.keys.clone(),
+            only_requested_sizes: true,
+        }
+    }
+
     fn add(&self, keys: &mut KeysBySize) {
         for (spare, keys) in self.lock().iter_mut().zip(keys) {
             spare.append(keys);
@@ -39,7 +50,7 @@ impl SpareWrappingKeys {
     }
 
     fn lock(&self) -> MutexGuard<'_, KeysBySize> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -91,6 +102,13 @@ impl WrappingKeys {
 
     /// Somebody has made a key whose material will be imported.
     pub fn expect_import(&self) {
+        if self
+            .spare
+            .as_ref()
+            .is_some_and(|it| it.only_requested_sizes)
+        {
+            return;
+        }
         let mut state = self.lock();
         state.wanted = state.wanted.map(|wanted| wanted.max(1));
         self.changed.notify_one();
@@ -206,6 +224,14 @@ mod tests {
         assert!(first.take(spec).is_none() && second.take(spec).is_none());
         first.stop();
         assert!(Arc::ptr_eq(&second.take(spec).unwrap(), &key));
+    }
+
+    #[test]
+    fn a_test_run_wants_only_the_requested_size() {
+        let keys = WrappingKeys::new(Some(SpareWrappingKeys::default().only_requested_sizes()));
+        keys.expect_import();
+        keys.take(WrappingKeySpec::Rsa3072);
+        assert_eq!(keys.lock().wanted, [0, 1, 0]);
     }
 
     #[test]

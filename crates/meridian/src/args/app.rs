@@ -33,6 +33,12 @@ pub struct AppArgs {
     #[arg(help_heading = "Application options")]
     #[arg(long, value_name = "ROLE", conflicts_with_all = ["real_aws", "test_secret"])]
     role: Option<String>,
+    /// Do not set AWS_REGION and AWS_DEFAULT_REGION
+    ///
+    /// For an application that prefers them to its own configuration, as Vault does.
+    #[arg(help_heading = "Application options")]
+    #[arg(long)]
+    no_default_region: bool,
     /// When to reset the cluster
     #[arg(help_heading = "Application options")]
     #[arg(long, value_enum, value_name = "SCOPE", default_value_t = Isolation::Run)]
@@ -61,6 +67,7 @@ impl AppArgs {
         AppOptions {
             as_aws: self.as_aws,
             real_aws: self.real_aws,
+            no_default_region: self.no_default_region,
             role: self.role.clone(),
             test_secret: self.test_secret.clone(),
             regions: cluster.region_names(),

@@ -144,6 +144,11 @@ fn xks_proxy(text: &str) -> Result<(String, String), String> {
 }
 
 impl ClusterArgs {
+    /// The files that the cluster's first state comes from.
+    pub fn input_files(&self) -> impl Iterator<Item = PathBuf> {
+        self.seed_file.iter().chain(&self.from).cloned()
+    }
+
     /// # Errors
     /// The snapshot cannot be read.
     pub fn settings(

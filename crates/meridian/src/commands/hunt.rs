@@ -23,6 +23,7 @@ use crate::flags::{Item, whole};
 use crate::progress::{Steps, printer};
 use crate::shell::{CommandLine, shell_line};
 use crate::{activity, report_files};
+use terminal::Terminal;
 
 const EXIT_FOUND: u8 = 1;
 const EXIT_FAILING_TESTS: u8 = 2;
@@ -47,9 +48,14 @@ pub struct HuntArgs {
     /// Time budget; no new run starts after it. The default does not count a first build
     #[arg(long, value_name = "DURATION", value_parser = meridian_input::duration::parse, default_value = "2m")]
     budget: Duration,
+    /// Go on where the last unfinished hunt stopped
+    ///
+    /// It starts again if the code, the command or the options have changed.
+    #[arg(long = "continue")]
+    continues: bool,
     /// Try only these kinds of faults [default: all but disabled-keys and hung-calls]
     ///
-    /// The last six values are older names, which the JSON output also uses.
+    /// It also tries the errors that a default hunt merges. The last six values are older names, which the JSON output also uses.
     #[arg(
         long,
         value_name = "KIND,...",
@@ -102,6 +108,10 @@ pub struct HuntArgs {
     #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_name = "FILE")]
     summary: Option<PathBuf>,
+    /// Also show the details of warnings, and what was tried of each kind of fault
+    #[arg(help_heading = OUTPUT_OPTIONS)]
+    #[arg(long, short)]
+    verbose: bool,
     /// Output format; JSON goes to standard output
     #[arg(help_heading = OUTPUT_OPTIONS)]
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Table)]
@@ -145,8 +155,15 @@ impl HuntArgs {
         if !self.no_skip_waits {
             plan.app.skip_waits = SkipWaits::WithPlugin;
         }
-        let command = shell_line(&self.command);
+        let terminal = Terminal::new(console, shell_line(&self.command), self.verbose);
         let options = Options {
+            continues: self.continues,
+            settings: self.settings(),
+            inputs: self
+                .cluster
+                .input_files()
+                .chain([PathBuf::from(&self.command[0])])
+                .collect(),
             plan,
             budget: self.budget,
             budget_excludes_build: !self.given.has("budget"),
@@ -156,7 +173,7 @@ impl HuntArgs {
             baseline: &baseline,
             directory: self.findings_dir.clone(),
             again: &|scenario| self.again(scenario),
-            on_event: &|event| terminal::show_event(console, &command, event),
+            on_event: &|event| terminal.show_event(event),
         };
         let control = Control::new(
             &Interrupt::on_signals()?,
@@ -168,8 +185,8 @@ impl HuntArgs {
             FailOn::Error => Severity::Error,
             FailOn::Warning => Severity::Warning,
         };
-        let complete = report.needed_budget.map(|it| self.with_budget(it));
-        terminal::show_end(console, &report, &baseline.fixed(&report), complete);
+        let complete = report.needed_budget.map(|it| self.line_to_continue(it));
+        terminal.show_end(&report, &baseline.fixed(&report), complete);
         Console::new(self.output).document(&report.json(fail_on));
         self.write_files(&report, &baseline, fail_on)?;
         Ok(if report.fails_on(fail_on) && !self.update_baseline {
@@ -204,10 +221,28 @@ impl HuntArgs {
         }
     }
 
-    fn with_budget(&self, budget: Duration) -> String {
+    /// The part of the command line that decides what a hunt finds.
+    fn settings(&self) -> String {
         let mut line = CommandLine::new("meridian hunt");
+        let others = [
+            "baseline",
+            "budget",
+            "continue",
+            "fail-on",
+            "jobs",
+            "require-complete",
+            "update-baseline",
+        ];
+        self.given.add_to::<HuntArgs>(&mut line, &others);
+        line.finish(&self.command)
+    }
+
+    fn line_to_continue(&self, budget: Duration) -> String {
+        let mut line = CommandLine::new("meridian hunt --continue");
+        line.option("--findings-dir", &self.findings_dir);
         line.option("--budget", [format!("{}m", budget.as_secs() / 60 + 1)]);
-        self.given.add_to::<HuntArgs>(&mut line, &["budget"]);
+        self.given
+            .add_to::<HuntArgs>(&mut line, &["budget", "continue"]);
         line.finish(&self.command)
     }
 

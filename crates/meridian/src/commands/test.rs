@@ -18,7 +18,7 @@ use clap::{Arg, ArgAction, Args};
 use meridian_analysis::Gaps;
 use meridian_chaos::Profile;
 use meridian_harness::app::Output;
-use meridian_harness::{Control, FaultStep, Interrupt, Plan};
+use meridian_harness::{Control, FaultStep, Interrupt, Plan, RunResult, Status};
 use meridian_scenario::{Limit, Scenario};
 
 use crate::args::OutputFormat;
@@ -251,6 +251,7 @@ async fn prepare_failover(
             command: shell_line(&args.command),
             again: args.again(profile),
             write_seed_file: None,
+            hints: Vec::new(),
             random_seed: 0,
             result: *result,
         }),
@@ -289,6 +290,7 @@ async fn run_once(
         command,
         again: args.again(profile),
         write_seed_file: args.line_to_write_seed_file(profile),
+        hints: args.hints(&plan, profile, &result),
         random_seed: plan.scenario.seed,
         result,
     })
@@ -342,21 +344,43 @@ impl TestArgs {
 
     /// Has every flag that can change the result.
     fn again(&self, profile: Option<Profile>) -> String {
-        self.flags(profile).finish(&self.command)
+        self.flags(profile, &[]).finish(&self.command)
+    }
+
+    /// How to rule out that Meridian itself has caused a failure.
+    fn hints(&self, plan: &Plan, profile: Option<Profile>, result: &RunResult) -> Vec<String> {
+        let mut hints = Vec::new();
+        if !matches!(result.status(), Status::Failed | Status::ExpectationNotMet) {
+            return hints;
+        }
+        if self.skip_waits && result.time.skipped_ms > 0 {
+            let line = self.flags(profile, &["skip-waits"]).finish(&self.command);
+            hints.push(format!(
+                "native clocks and file dates do not skip; to rule that out: {line}"
+            ));
+        }
+        if let Some(region) = result.failed_default_region(plan) {
+            hints.push(format!(
+                "every request went to {region}, which Meridian put into AWS_REGION: if that overrides \
+                 the program's own setting, add --no-default-region"
+            ));
+        }
+        hints
     }
 
     fn line_to_write_seed_file(&self, profile: Option<Profile>) -> Option<String> {
-        let mut line = self.flags(profile);
+        let mut line = self.flags(profile, &[]);
         line.option("--write-seed-file", seed_file::unused_name());
         (self.scenario.is_none() && self.write_seed_file.is_none())
             .then(|| line.finish(&self.command))
     }
 
-    fn flags(&self, profile: Option<Profile>) -> CommandLine {
+    fn flags(&self, profile: Option<Profile>, without: &[&str]) -> CommandLine {
         let mut line = CommandLine::new("meridian test");
         line.option("--scenario", &self.scenario);
         line.option("--profile", profile.map(Profile::name));
         let mut except = vec!["scenario", "profile", "write-seed-file"];
+        except.extend(without);
         let in_scenario = FailoverArgs::long_names();
         if self.rehearsal.failover && self.scenario.is_some() {
             except.extend(in_scenario.iter().map(String::as_str).chain(["limit"]));

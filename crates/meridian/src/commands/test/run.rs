@@ -10,6 +10,8 @@ pub struct Run {
     pub command: String,
     /// The line that repeats the run.
     pub again: String,
+    /// How to rule out that Meridian has caused its failure.
+    pub hints: Vec<String>,
     /// The line that writes a seed file for missing keys, where that can help.
     pub write_seed_file: Option<String>,
     pub random_seed: u64,

@@ -121,6 +121,7 @@ pub fn show(console: Console, run: &Run, verbose: bool) {
     for line in result.time.summary().into_iter().chain(result.time.hint()) {
         console.say(line);
     }
+    run.hints.iter().for_each(|it| console.say(it));
     console.say(dim(&format!("random seed: {}", run.random_seed)));
     console.say(dim(&format!("again: {}", run.again)));
 }

@@ -162,3 +162,12 @@ def test_gradle_reruns_its_tests_with_the_plugin(tmp_path, folder):
     repeated = project.repeat(finding)
     assert "NotFoundException: Alias" in repeated.stdout
     assert "1 test completed, 1 failed" in repeated.stderr
+
+
+def test_a_data_key_is_a_gap_of_the_kind_caches(tmp_path):
+    program("mvn")
+    project = Project.copy("java", tmp_path, **maven.VARIABLES)
+    command = maven.command(project.directory, "test")
+    hunt = project.hunt("--only", "caches", "--", *command, code=None)
+    [gap] = [it["what"] for it in hunt["gaps"] if "`caches`" in it["what"]]
+    assert gap.endswith("because the plugin for Java cannot move the clock")

@@ -36,9 +36,11 @@ use crate::service::request_recorder::RequestRecorder;
 use crate::shared_faults::SharedFaults;
 use crate::skip_waits::SkipWaits;
 use crate::skip_waits::server::ClockServer;
-use crate::test_runner::{Plugins, RunnerFiles, install_node_plugins, install_python_plugins};
+use crate::test_runner::{
+    Plugins, RunnerFiles, install_node_plugins, install_python_plugins, node_permissions,
+};
 use crate::timeline::{CallTriggers, HeldCall, TaskContext, Timeline, TimelineResult};
-use crate::trace::Trace;
+use crate::trace::{Capability, Trace};
 use crate::tracer::Tracer;
 use crate::traffic::TrafficRecorder;
 
@@ -237,7 +239,8 @@ impl Runner<'_> {
                 .is_none()
                 .then(|| install_python_plugins(&mut env))
                 .transpose()?;
-            let _node_plugins = (skipper.is_some() && tracer.is_none())
+            let denies_node_plugin = node_permissions::deny_plugin(&self.plan.command);
+            let _node_plugins = (skipper.is_some() && tracer.is_none() && !denies_node_plugin)
                 .then(|| install_node_plugins(&mut env))
                 .transpose()?;
             // The probes of a service keep real time.
@@ -260,6 +263,14 @@ impl Runner<'_> {
                     .unsupported_runners
                     .extend(runners_without_plugin(&self.plan.command));
             }
+            trace
+                .missing
+                .extend(skipper.iter().flat_map(|it| it.missing()));
+            if denies_node_plugin {
+                trace
+                    .missing
+                    .insert((Capability::Clock, node_permissions::REASON.to_owned()));
+            }
             let requests = self.control.interrupt.count().min(1);
             let isolate_plugin_loaded = has_loaded(directory.path());
             let moto_warning = moto::reset_warning(directory.path());
@@ -272,6 +283,11 @@ impl Runner<'_> {
                 &self.launchers,
                 isolate_plugin_loaded,
             );
+            for (capability, reason) in &result.trace.missing {
+                if skip_waits != SkipWaits::Never || !capability.is_for_skipping() {
+                    capability.add_gap(reason, &mut result.gaps);
+                }
+            }
             // Skipping would hide the timeout of a program whose clock cannot move.
             let may_skip =
                 result.command_failure().is_none() || result.traffic.plugin_variable.is_some();

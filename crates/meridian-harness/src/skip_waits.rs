@@ -8,7 +8,7 @@ pub(crate) mod server;
 mod stream_waits;
 mod streams;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -22,6 +22,7 @@ use repeated_reads::{Read, RepeatedReads};
 use streams::Streams;
 
 use crate::run_time::RunTime;
+use crate::trace::Capability;
 
 /// A wait without a timer of its own skips only to events within this time.
 const EVENT_HORIZON_MS: u64 = 3_600_000;
@@ -110,7 +111,12 @@ impl WaitSkipper {
         self.change(|state| state.has_only_timeline = has_only_timeline);
     }
 
-    /// Whether a plugin has connected.
+    /// What a plugin could not do, with the reason.
+    pub fn missing(&self) -> BTreeSet<(Capability, String)> {
+        self.state().processes.missing.clone()
+    }
+
+    /// Whether a plugin has connected that can move its clock.
     pub fn has_plugin(&self) -> bool {
         self.state().processes.has_had_any()
     }

@@ -5,6 +5,7 @@ mod event;
 mod go_log;
 mod go_plugin;
 mod libtest_log;
+pub(crate) mod node_permissions;
 mod plugins;
 mod tail;
 

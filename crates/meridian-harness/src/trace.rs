@@ -3,6 +3,7 @@
 pub mod audit;
 pub mod balance;
 pub(crate) mod builder;
+mod capability;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::key_facts::KeyFacts;
 use crate::write_effect::WriteEffect;
+pub use capability::{Capability, MissingCapabilities};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -30,6 +32,9 @@ pub struct Trace {
     pub triggers: Vec<Option<usize>>,
     /// The test runners that ran without a plugin, such as `mocha 13.0.0`.
     pub unsupported_runners: BTreeSet<String>,
+    /// What a plugin could not do, with the reason.
+    #[serde(skip)]
+    pub missing: BTreeSet<(Capability, String)>,
     /// Some request was not compared with every write that it could have missed.
     #[serde(skip)]
     pub exceeds_look_back: bool,
@@ -207,6 +212,9 @@ pub struct Client {
     pub has_clock: bool,
     /// Its plugin carries out the fault `idle`.
     pub sees_cache_hits: bool,
+    /// What its plugin cannot do. That is a gap only if a fault needs it.
+    #[serde(skip_serializing)]
+    pub missing: MissingCapabilities,
     /// Earlier releases knew no stack or client name for its requests, and their IDs had neither.
     pub has_new_stack: bool,
 }

@@ -153,7 +153,11 @@ impl Tracer {
             .values_mut()
             .for_each(|(it, _)| it.is_over = true);
         state.catch_up();
-        state.builder.trace.clone()
+        let mut trace = state.builder.trace.clone();
+        if trace.requests.iter().any(|it| !it.client.has_plugin) {
+            trace.missing.extend(self.plugins.missing());
+        }
+        trace
     }
 
     /// Notes a call of the application, and decides what happens to it.

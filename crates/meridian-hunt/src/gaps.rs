@@ -4,8 +4,10 @@ use meridian_analysis::Gaps;
 use meridian_harness::races::LOOK_BACK_WRITES;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use meridian_harness::trace::Capability;
 
 use crate::kind::Kind;
+use crate::rules::deadlines::why_cache_is_untested;
 use crate::runner::Run;
 use crate::suite::Suite;
 
@@ -99,6 +101,11 @@ pub fn of_fault_free_run(run: &Run, suite: &Suite, kinds: &[Kind]) -> Gaps {
             "a region that stops responding, because no plugin can trigger the client's timeout",
             "hunt again with --only hung-calls --budget 10m",
         );
+    }
+    if kinds.contains(&Kind::Caches) {
+        for reason in run.trace.requests.iter().filter_map(why_cache_is_untested) {
+            Capability::Caches.add_gap(reason, &mut gaps);
+        }
     }
     if run.trace.exceeds_look_back && kinds.contains(&Kind::RareStaleness) {
         gaps.add(

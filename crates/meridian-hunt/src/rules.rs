@@ -2,7 +2,7 @@
 //! application.
 
 pub mod contract;
-mod deadlines;
+pub mod deadlines;
 pub mod lag;
 pub mod longest_delay;
 pub mod network;

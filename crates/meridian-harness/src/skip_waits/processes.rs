@@ -1,9 +1,11 @@
 //! What the processes of the application say that they are doing.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::Deserialize;
 use tokio::sync::watch;
+
+use crate::trace::{Capability, MissingCapabilities};
 
 /// One message of a plugin.
 #[derive(Default, Deserialize)]
@@ -17,6 +19,7 @@ pub(super) struct Report {
     requests: Vec<String>,
     streams: BTreeMap<String, u64>,
     children: Vec<u32>,
+    missing: MissingCapabilities,
 }
 
 #[derive(Default, PartialEq, Deserialize)]
@@ -35,6 +38,9 @@ pub(super) struct Processes {
     /// How many there had been at the last request.
     at_last_request: u64,
     skipped_ms: watch::Sender<i64>,
+    /// How many connections have reported that their clocks cannot move.
+    without_clock: u64,
+    pub missing: BTreeSet<(Capability, String)>,
 }
 
 impl Processes {
@@ -46,6 +52,8 @@ impl Processes {
     }
 
     pub fn update(&mut self, connection: u64, mut report: Report) {
+        self.without_clock += u64::from(report.missing.contains_key(&Capability::Clock));
+        self.missing.extend(std::mem::take(&mut report.missing));
         let last = self.reports.entry(connection).or_default();
         if report.pids.is_empty() {
             report.pids = std::mem::take(&mut last.pids);
@@ -58,7 +66,7 @@ impl Processes {
     }
 
     pub fn has_had_any(&self) -> bool {
-        self.connections > 0
+        self.connections > self.without_clock
     }
 
     /// Call this at each request. Returns the one running process that has started since the last.

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::trace::{Category, Client, Frame, Scope, TestFailure};
+use crate::trace::{Category, Client, Frame, MissingCapabilities, Scope, TestFailure};
 
 /// The lines with which the wrappers of test binaries begin and end their logs.
 pub(super) const SUITE_BEGINS: &str = "meridian-suite: ";
@@ -25,6 +25,10 @@ pub(crate) enum TestEvent {
     /// A test runner has started that has no plugin, at least in this version.
     Unsupported {
         runner: String,
+    },
+    /// A plugin's self-check has failed.
+    Check {
+        missing: MissingCapabilities,
     },
     /// The category of a failure, from a runner whose `End` is read from its log.
     Category {

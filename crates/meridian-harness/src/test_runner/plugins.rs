@@ -9,10 +9,11 @@ use anyhow::Context;
 use meridian_scenario::Scenario;
 use tempfile::TempDir;
 
-use super::go_plugin;
+use super::{go_plugin, node_permissions};
 use crate::app::env::AppEnv;
 use crate::app::env_var::env_var;
 use crate::app::launchers::GRADLE_INIT_SCRIPT;
+use crate::trace::Capability;
 
 macro_rules! embed {
     ($($path:literal,)*) => {
@@ -67,6 +68,7 @@ const FILES: &[(&str, &str)] = embed![
     "node/clock/grpc-calls.cjs",
     "node/clock/last-io.cjs",
     "node/clock/pending.cjs",
+    "node/clock/self-check.cjs",
     "node/clock/time.cjs",
     "node/clock/timers.cjs",
     "node/events.cjs",
@@ -140,6 +142,9 @@ pub struct Plugins {
     /// What `go env -w` has stored, which the variable would replace.
     stored_go_flags: Option<String>,
     uses_go_plugin: bool,
+    uses_node_plugin: bool,
+    /// The reason for each plugin that the command cannot load.
+    unavailable: Vec<String>,
     is_version_3: bool,
     is_version_4: bool,
     _directory: TempDir,
@@ -153,6 +158,7 @@ impl Plugins {
     pub async fn install(command: &[OsString]) -> anyhow::Result<Plugins> {
         let (directory, root) = write_files(&[FILES, PYTHON_FILES].concat())?;
         let mut words = command.iter().map(|it| it.to_string_lossy());
+        let mut unavailable = Vec::new();
         let builds_java = words.any(|it| it.contains("mvn") || it.contains("gradle"));
         if builds_java || JAVA_BUILD_FILES.iter().any(|it| Path::new(it).exists()) {
             let mut build = tokio::process::Command::new("sh");
@@ -161,16 +167,28 @@ impl Plugins {
             if !output.status.success() {
                 let why = String::from_utf8_lossy(&output.stderr);
                 tracing::warn!(%why, "the plugin for JUnit does not compile");
+                let error = why.lines().next().unwrap_or_default();
+                unavailable.push(format!("the plugin for Java does not compile: {error}"));
             }
         }
         let stored_go_flags = stored_go_flags().await;
         let go_flags = env_var(&["GOFLAGS"]).or_else(|| stored_go_flags.clone());
         let words = command.iter().map(|it| it.to_string_lossy().into_owned());
         let mut settings = words.chain(go_flags);
+        let uses_go_plugin = !settings.any(|it| go_plugin::conflicts_with(&it));
+        if !uses_go_plugin {
+            unavailable.push("the command's own -toolexec replaces the plugin for Go".to_owned());
+        }
+        let uses_node_plugin = !node_permissions::deny_plugin(command);
+        if !uses_node_plugin {
+            unavailable.push(node_permissions::REASON.to_owned());
+        }
         Ok(Plugins {
             root,
             stored_go_flags,
-            uses_go_plugin: !settings.any(|it| go_plugin::conflicts_with(&it)),
+            uses_go_plugin,
+            uses_node_plugin,
+            unavailable,
             is_version_3: false,
             is_version_4: false,
             _directory: directory,
@@ -188,6 +206,12 @@ impl Plugins {
         self
     }
 
+    pub(crate) fn missing(&self) -> impl Iterator<Item = (Capability, String)> {
+        self.unavailable
+            .iter()
+            .map(|it| (Capability::Calls, it.clone()))
+    }
+
     pub(crate) fn add_to(&self, env: &mut AppEnv) {
         if self.is_version_3 {
             env.insert("MERIDIAN_TEST_VERSION_3", "1");
@@ -198,7 +222,9 @@ impl Plugins {
         let path = |name: &str| self.root.join(name);
         let text = |name: &str| path(name).to_string_lossy().into_owned();
         load_in_python(&self.root, env);
-        load_in_node(&self.root, env, !self.is_version_3);
+        if self.uses_node_plugin {
+            load_in_node(&self.root, env, !self.is_version_3);
+        }
         env.insert(GRADLE_INIT_SCRIPT, &text("java/init.gradle"));
         if path("java/classes").exists() {
             let option = format!("-Dmaven.test.additionalClasspath={}", text("java/classes"));

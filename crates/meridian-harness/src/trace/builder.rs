@@ -62,6 +62,7 @@ impl TraceBuilder {
             TestEvent::Unsupported { runner } => {
                 self.trace.unsupported_runners.insert(runner);
             }
+            TestEvent::Check { missing } => self.trace.missing.extend(missing),
             TestEvent::Category { test, category } => {
                 let category = *self.categories.entry(test.clone()).or_insert(category);
                 if let Some(Some(TestOutcome::Failed(it))) =

@@ -1,6 +1,7 @@
 //! Steps past the expiry of import tokens, sessions, key material and caches.
 
 use meridian_chaos::Effect;
+use meridian_harness::trace::{AttemptEnd, Capability, TracedRequest};
 use meridian_kms::Operation;
 use meridian_scenario::planned_fault::ISSUING_OPERATIONS;
 use meridian_scenario::test_fault::OperatorAction;
@@ -12,18 +13,31 @@ use crate::suite::{Call, Suite, is_use};
 /// Just over a day, so that a maximum age of 24 hours passes.
 const CACHE_AGE: Span = Span::of_ms(25 * 3_600_000);
 
-/// For the operations that return a data key.
 pub(super) fn caches(call: &Call<'_>) -> Vec<Variant> {
+    let applies = gets_data_key(call.request) && call.request.client.sees_cache_hits;
+    one_if(applies, call, TestEffect::Idle(CACHE_AGE))
+}
+
+/// The reason, if only its plugin keeps [`caches`] from applying to this request.
+pub fn why_cache_is_untested(request: &TracedRequest) -> Option<&str> {
+    let client = &request.client;
+    let is_untested = client.has_plugin && !client.sees_cache_hits && gets_data_key(request);
+    is_untested.then(|| match client.missing.get(&Capability::Caches) {
+        Some(reason) => reason.as_str(),
+        None if request.is_grpc => "no plugin sees the cache hits of a gRPC client",
+        None => "their process runs in real time",
+    })
+}
+
+/// Whether the application gets a data key during a test.
+fn gets_data_key(request: &TracedRequest) -> bool {
     use Operation::{Decrypt, GenerateDataKey, GenerateDataKeyPair};
-    let request = call.request;
-    let applies = matches!(
+    matches!(
         request.kms_operation(),
         Some(Decrypt | GenerateDataKey | GenerateDataKeyPair)
-    ) && call.succeeded()
-        && request.client.sees_cache_hits
+    ) && *request.end() == AttemptEnd::Succeeded
         && request.scope.test.is_some()
-        && !request.path().is_empty();
-    one_if(applies, call, TestEffect::Idle(CACHE_AGE))
+        && !request.path().is_empty()
 }
 
 pub(super) fn deadlines(call: &Call<'_>, suite: &Suite) -> Vec<Variant> {

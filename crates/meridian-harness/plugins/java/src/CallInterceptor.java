@@ -30,7 +30,7 @@ public final class CallInterceptor implements ExecutionInterceptor {
         attributes.putAttribute(UNWRITTEN_EVENT, callEvent());
       }
     } catch (RuntimeException | LinkageError error) {
-      Events.warn("cannot report a call", error);
+      Events.reportMissing("calls", "cannot report a call", error);
     }
   }
 
@@ -48,7 +48,7 @@ public final class CallInterceptor implements ExecutionInterceptor {
             .ifPresent(id -> Events.write(event.with("invocation", id)));
       }
     } catch (RuntimeException | LinkageError error) {
-      Events.warn("cannot report a call", error);
+      Events.reportMissing("calls", "cannot report a call", error);
     }
   }
 
@@ -61,6 +61,7 @@ public final class CallInterceptor implements ExecutionInterceptor {
       stack.subList(MAX_FRAMES - 4, stack.size() - 4).clear();
     }
     List<Json> frames = stack.stream().map(Frame::toJson).collect(Collectors.toList());
-    return Events.event("call", test).with("stack", frames);
+    Json missing = new Json().with("caches", "the plugin for Java cannot move the clock");
+    return Events.event("call", test).with("stack", frames).with("missing", missing);
   }
 }

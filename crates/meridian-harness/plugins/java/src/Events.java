@@ -38,6 +38,15 @@ final class Events {
     }
   }
 
+  /** Reports that the plugin does not fit this version of JUnit or the SDK. */
+  static void reportMissing(String capability, String problem, Throwable cause) {
+    warn(problem, cause);
+    String reason = "the plugin for Java " + problem + ": " + cause.getClass().getName();
+    if (REPORTS_CALLS) {
+      write(new Json().with("event", "check").with("missing", new Json().with(capability, reason)));
+    }
+  }
+
   /** Prints the plugin's first error, which must not fail the user's test. */
   static void warn(String problem, Throwable cause) {
     if (!HAS_WARNED.getAndSet(true)) {

@@ -7,7 +7,7 @@ import java.util.StringJoiner;
 final class Json {
   private final StringJoiner members = new StringJoiner(",", "{", "}");
 
-  /** Adds a string, number, boolean or list of objects. Null adds nothing. */
+  /** Adds a string, number, boolean, object or list of objects. Null adds nothing. */
   Json with(String name, Object value) {
     if (value instanceof String) {
       members.add(quoted(name) + ":" + quoted((String) value));

@@ -49,7 +49,7 @@ public final class Listener implements TestExecutionListener {
         change.accept(run);
       }
     } catch (RuntimeException | LinkageError error) {
-      Events.warn("cannot report a test", error);
+      Events.reportMissing("tests", "cannot report a test", error);
     }
   }
 }

@@ -1,6 +1,7 @@
 """The plugin for aws-sdk-go-v2: stacks, timeouts, setup, and builds that it must not break."""
 
 import json
+import platform
 import shutil
 
 import pytest
@@ -26,7 +27,7 @@ def go_test(*options, test="TestSeal"):
     return [program("go"), "test", "-vet=off", f"-run={test}", *options, "./..."]
 
 
-def run_with(project, fault, command, code):
+def run_with(project, fault, command, code, *flags):
     """What the command prints under one test fault."""
     scenario = {
         "version": 4,
@@ -35,7 +36,9 @@ def run_with(project, fault, command, code):
         "test_faults": [{"region": "us-east-1", "effect": DENY} | fault],
     }
     (project.directory / "fault.yaml").write_text(json.dumps(scenario))
-    finished = project.run([binary(), "test", "--scenario", "fault.yaml", "--", *command], code)
+    finished = project.run(
+        [binary(), "test", "--scenario", "fault.yaml", *flags, "--", *command], code
+    )
     return finished.stdout + finished.stderr
 
 
@@ -118,3 +121,38 @@ def test_a_package_that_the_plugin_does_not_fit_is_compiled_without_it(tmp_path)
     flags = [f"-toolexec={plugin}/toolexec.sh", "-gcflags=-D=meridian-plugin/0/http"]
     finished = Project.of_files(tmp_path, files).run([program("go"), "run", *flags, "."], 0)
     assert finished.stderr == "ran"
+
+
+# Go reads its clocks in one way on linux/amd64, and in another on every other target.
+@pytest.mark.parametrize("architecture", ["", "386"])
+@pytest.mark.timeout(900)  # Another architecture compiles the standard library once.
+def test_skipped_time_counts_once(project, architecture):
+    if architecture and (platform.system(), platform.machine()) != ("Linux", "x86_64"):
+        pytest.skip("needs Linux on x86-64 to run GOARCH=386")
+    project.variables["GOARCH"] = architecture
+    command = go_test("-v", test="TestSeal|TestClocksAgree")
+    printed = run_with(project, AT_SEAL, command, None, "--skip-waits")
+    assert "--- PASS: TestClocksAgree" in printed
+    assert "does not fit" not in printed
+
+
+def test_a_data_key_is_a_gap_of_the_kind_caches(project):
+    command = go_test(test="TestDataKey")
+    hunt = project.hunt("--only", "caches,refused-calls", "--", *command, code=0)
+    [gap] = hunt["gaps"]
+    assert "`caches`" in gap["what"] and "the plugin for Go" in gap["what"]
+    assert hunt["survives"]
+
+
+def test_an_edit_that_does_not_match_is_a_gap_also_from_the_build_cache(project):
+    project.run([program("go"), "mod", "vendor"], 0)
+    package = "github.com/aws/aws-sdk-go-v2/aws/retry"
+    source = project.directory / "vendor" / package / "middleware.go"
+    source.write_text(source.read_text().replace("retryDelay", "pause"))
+    for _ in range(2):
+        [gap] = project.hunt("--only", "persistent-errors", "--", *go_test(), code=0)["gaps"]
+        assert gap["what"].endswith(f"does not fit this build of the package {package}")
+
+
+def test_a_command_with_its_own_toolexec_has_a_gap(project):
+    assert "own -toolexec replaces" in run_with(project, AT_SEAL, go_test("-toolexec=env"), None)

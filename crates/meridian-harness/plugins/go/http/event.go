@@ -20,6 +20,7 @@ func meridianWriteCall(invocation string, maxAttempts int, timeouts meridianTime
 		`{"event":"call","invocation":%s,"stack":[%s],"client":%s,"can_time_out":%t,"has_new_stack":true`,
 		meridianQuote(invocation), strings.Join(frames, ","),
 		meridianQuote(meridianClientName(stack, maxAttempts, timeouts)), timeouts.canTrigger())
+	event += `,"missing":{"caches":"the plugin for Go cannot see cache hits"}`
 	if setup != "" {
 		event += `,"setup":` + meridianQuote(setup)
 	}

@@ -4,16 +4,14 @@ package runtime
 
 import "internal/runtime/atomic"
 
-// The edits declare these, so the plugin compiles only if all of them fit this version of Go.
-var _ = [...]func(){meridianEditedNanotime, meridianEditedNow, meridianEditedPoll}
-
 var meridianSkipped, meridianWrites atomic.Int64
 
 func meridianNow() (sec int64, nsec int32, mono int64) {
-	sec, nsec, mono = time_now()
+	// On most targets, its monotonic reading already has the skipped time. That of nanotime1 never does.
+	sec, nsec, _ = time_now()
 	skipped := meridianSkipped.Load()
 	fraction := int64(nsec) + skipped
-	return sec + fraction/1e9, int32(fraction % 1e9), mono + skipped
+	return sec + fraction/1e9, int32(fraction % 1e9), nanotime1() + skipped
 }
 
 func meridianCountWrite(mode int) {

@@ -1,1 +1,1 @@
-s/^func poll_runtime_pollReset(.*{$/func meridianEditedPoll() {}; & meridianCountWrite(mode)/
+s/^func poll_runtime_pollReset(.*{$/& meridianCountWrite(mode)/

@@ -1,1 +1,1 @@
-s/return time_now()$/return meridianNow() }; func meridianEditedNow() {/
+s/return time_now()$/return meridianNow()/

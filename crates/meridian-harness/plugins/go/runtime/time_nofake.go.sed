@@ -1,1 +1,1 @@
-s/return nanotime1()$/& + meridianSkipped.Load() }; func meridianEditedNanotime() {/
+s/return nanotime1()$/& + meridianSkipped.Load()/

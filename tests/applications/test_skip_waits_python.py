@@ -15,6 +15,7 @@ import pytest
 import install
 from cluster import binary
 from harness import result_of
+from programs import runtime
 
 PROGRAMS = Path(__file__).parent / "skip_waits/python"
 
@@ -123,7 +124,8 @@ def test_an_example_survives_the_worst_lag(example):
 @pytest.mark.slow
 def test_fake_clocks_pydantic_and_aiobotocore():
     packages = install.python_directory(PROGRAMS / "requirements-skip-waits.txt")
-    run_suites("packages_suite.py", PYTHONPATH=str(packages))
+    gap = run_suites("packages_suite.py", PYTHONPATH=str(packages))["gaps"][0]
+    assert gap["what"].endswith("because the timers of uvloop are in native code")
 
 
 @pytest.mark.slow
@@ -134,3 +136,32 @@ def test_tox_does_not_prevent_skipping(tmp_path):
     )
     result = result_of("--skip-waits", "--", sys.executable, "-m", "tox", cwd=tmp_path)
     assert result["time"]["skipped_ms"] > 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["python-oldest", "python-newest"])
+def test_the_clock_fits_other_versions(name):
+    command = (runtime(name), "-m", "pytest", "--timeout=60", "skipped_suite.py", "real_suite.py")
+    variables = {
+        "PYTHONPATH": str(install.python_directory(PROGRAMS / "requirements-runtimes.txt"))
+    }
+    flags = ("--skip-waits", "--time-limit=1000h")
+    assert result_of(*flags, "--", *command, cwd=PROGRAMS, variables=variables)["gaps"] == []
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        ("del subprocess.Popen._communicate", "no attribute _communicate"),
+        ("subprocess.Popen._wait = lambda self, timeout, new=0: 0", "has other parameters"),
+        ("del sys.addaudithook", "kept the real clock"),
+    ],
+)
+def test_a_runtime_that_the_plugin_does_not_fit_keeps_real_time(change, reason):
+    # With -S, the plugin loads after the change.
+    source = f"import site, subprocess, sys; {change}; site.main()\n"
+    source += "import measure; measure.wait_for_kms(0.2)"
+    result, error = run(["-S", "-c", source], "--skip-waits")
+    assert (error, result["time"]["skipped_ms"]) == (None, 0)
+    [gap] = result["gaps"]
+    assert reason in gap["what"]

@@ -52,7 +52,11 @@ def after_import(module: Any) -> None:
         meridian_tox.install(module.MANAGER)
     else:
         plugin, function = PATCHES[module.__name__]
-        getattr(__import__(plugin), function)(module)
+        try:
+            getattr(__import__(plugin), function)(module)
+        except AttributeError as error:
+            reason = f"the plugin for Python does not fit {module.__name__}: {error}"
+            meridian_events.write("check", missing={"calls": reason})
 
 
 class ImportHook:
@@ -94,7 +98,7 @@ def run_shadowed_sitecustomize() -> None:
 
 
 if IS_TRACED:
-    import meridian_events  # noqa: F401  It reads the environment before a test can change that.
+    import meridian_events  # It reads the environment before a test can change that.
 
 if os.environ.get("MERIDIAN_CLOCK"):
     import meridian_clock

@@ -1,14 +1,21 @@
 """Other packages with --skip-waits."""
 
 import asyncio
+import pickle
+import queue
+import socket
 import time
-from datetime import datetime
+from datetime import date, datetime
+from os import stat
 
+import cloudpickle
 import freezegun
 import pydantic
+import pytest
 import time_machine
 from aiobotocore.session import get_session
-from measure import HOUR, takes, wait_for_kms
+from measure import HOUR, takes, takes_real_time, wait_for_kms
+from rotation import kms
 
 
 class Record(pydantic.BaseModel, strict=True, validate_default=True):
@@ -46,3 +53,34 @@ def test_aiobotocore():
 
     with takes(3 * HOUR):
         asyncio.run(poll())
+
+
+@pytest.mark.parametrize(
+    "patched", [datetime.now, date.today, time.time, stat, socket.socket.recv, queue.SimpleQueue]
+)
+def test_cloudpickle(patched):
+    data = cloudpickle.dumps(patched)
+    assert pickle.loads(data) == patched
+    assert b"meridian" not in data
+
+
+def test_pyfakefs(fs):
+    fs.create_file("/only/fake", contents="abc")
+    assert stat("/only/fake").st_size == 3
+
+
+def test_uvloop():
+    async def time_out():
+        wait_for_kms(0.05)
+        async with asyncio.timeout_at(time.monotonic() + 0.05):
+            await asyncio.sleep(10)
+
+    wait_for_kms()
+    # Servers import it late, when time may already have jumped.
+    import uvloop
+
+    with takes_real_time(), pytest.raises(TimeoutError):
+        uvloop.run(time_out())
+    kms.list_keys()
+    with takes(HOUR):
+        time.sleep(HOUR)

@@ -48,13 +48,15 @@ PATCHES = {
     "subprocess": ("children", "patch_subprocess"),
     "threading": ("threads", "patch_threading"),
     "tox.run": ("runners", "disconnect_in_main"),
+    "uvloop": ("event_loop", "patch_uvloop"),
     **dict.fromkeys(other_io.CLIENT_FUNCTIONS, ("other_io", "patch_client")),
 }
 
 
 def patch(module: Any) -> None:
     submodule, function = PATCHES[module.__name__]
-    getattr(import_module(f"{__name__}.{submodule}"), function)(module)
+    with process.checking("waits", module.__name__):
+        getattr(import_module(f"{__name__}.{submodule}"), function)(module)
 
 
 def load(module: Any, execute: Callable[[Any], None]) -> None:
@@ -64,25 +66,31 @@ def load(module: Any, execute: Callable[[Any], None]) -> None:
     patch(module)
 
 
-def is_main_cpython_interpreter() -> bool:
+def is_main_interpreter() -> bool:
     """A subinterpreter shares the types of `datetime`, and cannot end while a thread is left."""
     signal = __import__("_signal")
     try:
         signal.set_wakeup_fd(signal.set_wakeup_fd(-1))
     except ValueError:
         return False
-    return sys.implementation.name == "cpython"
+    return True
 
 
 def install() -> bool:
     """Returns whether the caller has to pass each module of PATCHES to `load`."""
     # A nested run loads sitecustomize twice.
     if process.connection.is_open:
-        return True
-    if not is_main_cpython_interpreter() or not process.connect(os.environ["MERIDIAN_CLOCK"]):
+        return not process.clock_problem
+    if not is_main_interpreter() or not process.connect(os.environ["MERIDIAN_CLOCK"]):
         return False
-    for part in (clocks, threads, children, other_io):
-        part.install()
+    if sys.implementation.name != "cpython":
+        process.use_real_time("clock", f"the plugin needs CPython, not {sys.implementation.name}")
+        return False
+    with process.checking("clock", "the built-in modules"):
+        for part in (clocks, threads, children, other_io):
+            part.install()
+    if process.clock_problem:
+        return False
     # A .pth file runs before sitecustomize, and may have imported them.
     for name in [it for it in PATCHES if it in sys.modules]:
         patch(sys.modules[name])

@@ -7,7 +7,7 @@ import time
 from contextlib import contextmanager, nullcontext, suppress
 
 from . import activity
-from .patching import wrap
+from .patching import require, wrap
 from .process import CHILD_POLL_S, Wait, is_alive, process
 
 TYPE_CHECKING = False
@@ -70,6 +70,8 @@ def is_fixture_cluster(command: object) -> bool:
 
 
 def patch_subprocess(module: Any) -> None:
+    require(module, "_time")
+
     class Selector(module._PopenSelector):  # type: ignore[misc]
         def select(self, timeout: float | None = None) -> Any:
             """Returns early, so that `communicate` compares its deadline with the clock."""
@@ -106,7 +108,7 @@ def patch_subprocess(module: Any) -> None:
 
     @wrap(module.Popen, "_communicate")
     def communicate_until(original: Any, self: Any, input: Any, end: Any, timeout: Any) -> Any:
-        with waiting_for(self.pid, self._remaining_time(end)):
+        with waiting_for(self.pid, None if end is None else end - process.monotonic()):
             return original(self, input, end, timeout)
 
 

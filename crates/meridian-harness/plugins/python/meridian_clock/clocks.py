@@ -7,7 +7,7 @@ import time
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-from .patching import ModuleProxy, set_attribute, wrap
+from .patching import BuiltinClassMethod, ModuleProxy, require, set_attribute, wrap
 from .process import process
 
 TYPE_CHECKING = False
@@ -104,7 +104,9 @@ def patch_datetime() -> None:
         name = method.__name__
         method.__module__, method.__qualname__ = "datetime", f"{owner.__name__}.{name}"
         originals.append((owner, name, vars(owner)[name]))
-        set_attribute(owner, name, classmethod(method))
+        set_attribute(owner, name, BuiltinClassMethod(owner, method))
+        # An interpreter may ignore the write to an immutable type.
+        require(getattr(owner, name), "__wrapped__")
 
 
 def keep_real_time(module: Any) -> None:

@@ -106,7 +106,7 @@ class Connection:
         self.waiting = members
         self.send({"state": "waiting", **members})
 
-    def report_running(self, **members: int) -> None:
+    def report_running(self, **members: object) -> None:
         """Returns when time no longer jumps, and this process knows all earlier jumps."""
         if self.waiting is not None or members:
             self.waiting = None

@@ -13,7 +13,7 @@ from typing import Any
 from . import activity
 from .activity import NO_IO, OTHER_IO, Activity, current
 from .other_io import kms_sockets
-from .patching import ModuleProxy, wrap
+from .patching import ModuleProxy, require, wrap
 from .process import Wait, process
 
 # Where each task's previous timed wait was.
@@ -106,6 +106,7 @@ def select(loop: Any, original: Any, timeout: float | None) -> Any:
 
 def patch_event_loop(module: Any) -> None:
     events = module.events
+    require(events.TimerHandle, "_callback", "_loop", "_run")
     names = [it for it in ("Handle", "_ThreadSafeHandle") if hasattr(events, it)]
     module.base_events.events = ModuleProxy(
         events,
@@ -117,6 +118,20 @@ def patch_event_loop(module: Any) -> None:
     def initialize(original: Any, self: Any, selector: Any = None) -> None:
         original(self, selector)
         # A selector of the application may have its own notion of time.
-        if selector is None:
+        if selector is not None:
+            return
+        with process.checking("waits", "asyncio"):
+            require(self, "_ready", "_scheduled", "_ssock", "_write_to_self")
             loop, real_select = weakref.proxy(self), self._selector.select
             self._selector.select = lambda timeout=None: select(loop, real_select, timeout)
+
+
+def patch_uvloop(module: Any) -> None:
+    """Its timers cannot follow a jump, and its clock has to agree with `time.monotonic`."""
+    wrap(module.Loop, "time")(lambda read, self: read(self) + process.skipped_ms / 1000)
+
+    @wrap(module.Loop, "run_forever")
+    def run(original: Any, self: Any) -> Any:
+        with process.running():
+            process.report_missing("waits", "the timers of uvloop are in native code")
+            return original(self)

@@ -82,6 +82,8 @@ class Process:
     def __init__(self) -> None:
         self.skipped_ms = 0
         self.is_enabled = True
+        # Why its clocks cannot move.
+        self.clock_problem: str | None = None
         # While one of them returns true, the process counts as running.
         self.running_checks: list[Callable[[], object]] = []
         self.reset()
@@ -100,11 +102,34 @@ class Process:
         def reconnect() -> None:
             self.connection.close()
             self.reset()
-            self.connection.open(directory)
+            if self.connection.open(directory) and self.clock_problem:
+                self.report_missing("clock", self.clock_problem)
 
         if self.connection.open(directory):
             os.register_at_fork(after_in_child=reconnect)
         return self.connection.is_open
+
+    @contextmanager
+    def checking(self, capability: str, target: str) -> Iterator[None]:
+        """A patch that fails in this context does not fail the application."""
+        try:
+            yield
+        except Exception as error:
+            version = sys.version.partition(" ")[0]
+            reason = f"the plugin does not fit {target} on Python {version}: {error}"
+            self.use_real_time(capability, reason)
+
+    def use_real_time(self, capability: str, reason: str) -> None:
+        """From now on the process counts as running. Only its start may give up the `clock`."""
+        self.is_enabled = False
+        if capability == "clock":
+            self.clock_problem, self.skipped_ms = reason, 0
+        self.report_missing(capability, reason)
+
+    def report_missing(self, capability: str, reason: str) -> None:
+        text = "".join(it for it in reason if it.isprintable() and it not in "'\"\\")
+        with self.lock:
+            self.connection.report_running(missing={capability: text})
 
     def monotonic(self) -> float:
         # Some versions of time-machine freeze `time.monotonic`.
@@ -116,7 +141,7 @@ class Process:
 
     def on_skipped(self, skipped_ms: int) -> None:
         """Takes no lock: its holder may be waiting for the message after this one."""
-        if skipped_ms > self.skipped_ms:
+        if skipped_ms > self.skipped_ms and not self.clock_problem:
             self.skipped_ms = skipped_ms
             for thread in self.threads.copy():
                 if (wait := thread.wait) and wait.deadline is not None:

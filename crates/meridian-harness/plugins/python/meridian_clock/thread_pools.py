@@ -43,6 +43,7 @@ def patch_queue(module: Any) -> None:
                         raise
                 block_thread(whole.remaining(), self.qsize, self._waits)
 
+    SimpleQueue.__module__, SimpleQueue.__qualname__ = "queue", "SimpleQueue"
     module.SimpleQueue = SimpleQueue
     module.time = time.monotonic
 

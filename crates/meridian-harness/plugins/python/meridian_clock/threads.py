@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 from . import activity
 from .activity import NO_IO, OTHER_IO, current
-from .patching import caller, package_of, wrap
+from .patching import caller, package_of, require, wrap
 from .process import ThreadState, Wait, local, process
 
 TYPE_CHECKING = False
@@ -132,6 +132,7 @@ def patch_threading(module: Any) -> None:
         is_waiter = sys._getframe(1).f_code.co_name == "wait" and process.can_skip()
         return ConditionWaiter() if is_waiter else allocate_lock()
 
+    require(module, "_allocate_lock", "_time")
     module._allocate_lock = allocate
     module._start_new_thread = start_new_thread
     module._time = time.monotonic
@@ -173,6 +174,6 @@ def patch_threading(module: Any) -> None:
             original()
 
 
-def disable_for_greenlets(_: Any) -> None:
+def disable_for_greenlets(module: Any) -> None:
     """To block one greenlet on a real lock would block them all."""
-    process.is_enabled = False
+    process.use_real_time("waits", f"{module.__package__} replaces its threads with greenlets")

@@ -16,7 +16,7 @@ import pytest
 from cluster import binary
 from node_projects import COMMANDS, HEADERS, JEST, PLUGIN, VITEST, modules_for
 from node_tools import TOOLS
-from programs import program
+from programs import program, runtime
 
 SOURCES = Path(__file__).parent / "skip_waits/node"
 HOUR_MS = 3_600_000
@@ -171,3 +171,71 @@ def test_nothing_changes_without_the_harness(tmp_path):
     command = [program("node"), "--require", PLUGIN / "preload.cjs", "--print", "`${Date.now}`"]
     variables = os.environ | {"MERIDIAN_CLOCK": str(tmp_path)}
     assert "[native code]" in subprocess.check_output(command, env=variables, text=True, timeout=60)
+
+
+@pytest.fixture(
+    params=[
+        "node",
+        *(pytest.param(f"node-{it}", marks=pytest.mark.slow) for it in ("oldest", "newest")),
+    ]
+)
+def node(request, monkeypatch):
+    """Puts a version of Node.js first on the PATH."""
+    if request.param != "node":
+        monkeypatch.setenv("PATH", str(Path(runtime(request.param)).parent), prepend=os.pathsep)
+    return program("node")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node", ["node-oldest", "node-newest"], indirect=True)
+def test_the_clock_fits_other_versions(tmp_path, slow_server, node):
+    test_waits_for_kms_are_skipped(tmp_path / "skipped")
+    test_other_waits_are_not_shortened(tmp_path / "real", slow_server)
+
+
+def test_the_built_in_clocks_follow(tmp_path, node):
+    arguments = ["--harmony-temporal", "clocks.mjs"]
+    result = run(copy_project(tmp_path, "node"), ["--skip-waits"], arguments)
+    assert result["code"] == 0, result["printed"]
+
+
+def test_a_loop_over_the_clock_takes_few_stack_traces():
+    source = """let traces = 0, isTool = false;
+        require("./callers.cjs").callerKeepsRealTime = () => ++traces && isTool;
+        const time = require("./time.cjs");
+        time.patchClocks();
+        time.setSkipped(1e15);
+        for (let reads = 0; reads < 10_000; reads++) assert(Date.now() > 1e15);
+        assert(traces < 100);
+        isTool = true;
+        const { now } = Date;
+        assert(now() < 1e15 && new Date() < 1e15);
+        time.forgetCaller();
+        assert(Date.now() < 1e15);"""
+    subprocess.run([program("node"), "-e", source], cwd=PLUGIN / "clock", check=True, timeout=60)
+
+
+def test_a_runtime_that_the_plugin_does_not_fit_keeps_real_time(tmp_path):
+    project = copy_project(tmp_path, "node")
+    (project / "change.cjs").write_text("delete process._getActiveRequests;")
+    script = 'NODE_OPTIONS="--require ./change.cjs $NODE_OPTIONS" node child.cjs 200'
+    result = run(project, ["--skip-waits"], ["-c", script], command="sh")
+    assert (result["code"], result["time"]["skipped_ms"]) == (0, 0), result["printed"]
+    [gap] = result["gaps"]
+    assert gap["what"].endswith("has no _getActiveRequests")
+
+
+@pytest.mark.parametrize("is_in_script", [False, True])
+def test_a_program_with_permissions_runs_without_the_plugin(tmp_path, node, is_in_script):
+    project = copy_project(tmp_path, "node")
+    usage = subprocess.check_output([node, "--help"], text=True, timeout=60)
+    options = ["--permission" if "--permission" in usage else "--experimental-permission"]
+    options += ["--allow-net"] if "--allow-net" in usage else []
+    options += [f"--allow-fs-read={it.resolve()}" for it in (project, project / "node_modules")]
+    arguments = [*options, "child.cjs", "1"]
+    (project / "script").write_text(" ".join(["node", *arguments]))
+    command, arguments = ("sh", ["script"]) if is_in_script else ("node", arguments)
+    result = run(project, ["--skip-waits"], arguments, command)
+    assert result["code"] == 0, result["printed"]
+    [gap] = result["gaps"]
+    assert "the permission model of Node.js" in gap["what"]

@@ -99,6 +99,8 @@ function reportAttempts(next) {
     const timeout = await timeoutOf(client.config.requestHandler, options);
     if (invocation !== call.invocation) {
       call.invocation = invocation;
+      const hasClock = Boolean(clockDirectory) && require("./clock/event-loop.cjs").followsClock();
+      const caches = whyCacheHitsAreUnseen(context);
       writeEvent({
         event: "call",
         invocation,
@@ -107,8 +109,9 @@ function reportAttempts(next) {
         client: await describeClient(client, timeout?.ms),
         can_time_out: timeout !== undefined,
         timeout_ms: timeout && Math.floor(timeout.ms),
-        has_clock: Boolean(clockDirectory) && hasKnownTimeouts(client.config.requestHandler),
-        sees_cache_hits: Boolean(clockDirectory && context && process.features.inspector),
+        has_clock: hasClock && hasKnownTimeouts(client.config.requestHandler),
+        sees_cache_hits: hasClock && !caches,
+        missing: caches && { caches },
       });
     }
     try {
@@ -121,6 +124,15 @@ function reportAttempts(next) {
       throw failAttempt(call, error, timeout);
     }
   };
+}
+
+/**
+ * @param {Call["context"]} context
+ * @returns {string | undefined}
+ */
+function whyCacheHitsAreUnseen(context) {
+  if (!process.features.inspector) return "this build of Node.js has no inspector";
+  return context ? undefined : "they are requested outside the test's process or async context";
 }
 
 /**

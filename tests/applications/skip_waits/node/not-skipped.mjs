@@ -2,6 +2,8 @@
 import assert from "node:assert";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import crypto from "node:crypto";
+import dgram from "node:dgram";
+import dns from "node:dns/promises";
 import { once } from "node:events";
 import fs from "node:fs";
 import net from "node:net";
@@ -42,6 +44,15 @@ const WAITS = {
   "a worker thread": () => once(new Worker("setTimeout(() => {}, 50)", { eval: true }), "exit"),
   "key derivation": () => promisify(crypto.pbkdf2)("a", "b", 100_000, 32, "sha256"),
   "Web Crypto": () => crypto.subtle.digest("SHA-512", Buffer.alloc(20_000_000)),
+  "a DNS query": async () => {
+    // Without a reference, the name server does not count as work itself.
+    const server = dgram.createSocket("udp4").bind(0, "127.0.0.1");
+    await once(server, "listening");
+    const resolver = new dns.Resolver({ timeout: 100, tries: 1 });
+    resolver.setServers([`127.0.0.1:${server.unref().address().port}`]);
+    await assert.rejects(resolver.resolve4("a.test"), { code: "ETIMEOUT" });
+    server.close();
+  },
   compression: () => promisify(zlib.gzip)(Buffer.alloc(10_000_000)),
 };
 

@@ -21,6 +21,10 @@ testWithTimeout("the clocks move, but not the runner's", 60_000, async () => {
   for (const [index, now] of read().entries()) assert(now - before[index] >= HOUR - 1000);
 });
 
+testWithTimeout("a loop over the clock does not move the runner's", 60_000, () => {
+  for (let reads = 0; reads < 100; reads++) Date.now();
+});
+
 let leaked;
 testWithTimeout("leaks a timer", 60_000, async () => {
   await app.currentMaterial();

@@ -20,8 +20,9 @@ class Connection {
   /**
    * @param {string} directory
    * @param {(skippedMs: number) => void} onSkipped
+   * @param {string} [problem] Why the clocks of this process cannot move.
    */
-  constructor(directory, onSkipped) {
+  constructor(directory, onSkipped, problem) {
     this.onSkipped = onSkipped;
     const callback = (/** @type {number} */ length) => {
       this.#receive(length);
@@ -33,7 +34,8 @@ class Connection {
     this.socket.on("error", () => this.#close()).on("end", () => this.#close());
     /** @type {{fd: number, setBlocking: (isBlocking: boolean) => void}} */
     this.handle = Reflect.get(this.socket, "_handle");
-    this.#send({ state: "running", id: ++this.#sentId, pids: processAndAncestors() });
+    const missing = { clock: problem };
+    this.#send({ state: "running", id: ++this.#sentId, pids: processAndAncestors(), missing });
   }
 
   reportRunning() {

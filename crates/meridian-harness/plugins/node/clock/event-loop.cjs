@@ -11,7 +11,8 @@ const { Connection } = require("./connection.cjs");
 const { awaitedStreams, tracksGrpcCalls } = require("./grpc-calls.cjs");
 const lastIo = require("./last-io.cjs");
 const { addResource, childPids, finishJob, hasPendingIo, isIdle } = require("./pending.cjs");
-const { patchClocks, setSkipped, toUnixMs } = require("./time.cjs");
+const { checkRuntime } = require("./self-check.cjs");
+const { forgetCaller, patchClocks, setSkipped, toUnixMs } = require("./time.cjs");
 const timers = require("./timers.cjs");
 
 /** @type {InstanceType<typeof Connection>} */
@@ -92,6 +93,7 @@ function init(_id, type, _triggerId, resource) {
 }
 
 function before() {
+  forgetCaller();
   /** @type {any} */
   const resource = executionAsyncResource();
   if (resource === idleCheck || resource === connection.handle) return;
@@ -108,10 +110,11 @@ function before() {
  */
 function followClock(directory) {
   if (connection) return;
-  connection = new Connection(directory, (skippedMs) => {
-    if (setSkipped(skippedMs)) timers.shortenTimers();
-  });
-  if (!connection.isOpen) return;
+  const problem = checkRuntime();
+  const onSkipped = (/** @type {number} */ ms) => setSkipped(ms) && timers.shortenTimers();
+  connection = new Connection(directory, onSkipped, problem);
+  // After a problem the connection stays `running`, so time does not jump while this process exists.
+  if (problem || !connection.isOpen) return;
   idleCheck = Object(realSetTimeout(reportIfWaiting).unref());
   patchClocks();
   timers.watchRefresh();
@@ -129,4 +132,9 @@ function passIdleTime(ms) {
   timers.runDueTimers();
 }
 
-module.exports = { followClock, passIdleTime };
+/** @returns {boolean} */
+function followsClock() {
+  return idleCheck !== undefined;
+}
+
+module.exports = { followClock, followsClock, passIdleTime };

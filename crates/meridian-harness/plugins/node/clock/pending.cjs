@@ -1,14 +1,21 @@
 // Finds what can wake the event loop, apart from timers.
 "use strict";
 
-const { asyncWrapProviders } = require("node:async_hooks");
 const { ChildProcess } = require("node:child_process");
 const net = require("node:net");
+const { isPromise } = require("node:util/types");
 const { MessagePort, isMainThread } = require("node:worker_threads");
+const { wrap } = require("../patch.cjs");
 const { mayBeImporting } = require("../vitest.cjs");
 const { awaitedStreams, hasOpenGrpcRequest } = require("./grpc-calls.cjs");
 
 const KEEPS_ALIVE = ["Timeout", "ProcessWrap", "MessagePort"];
+/** These do no work, or Node lists them while they do. Any other type runs until its callback. */
+const OBSERVABLE_TYPES = [
+  /^(FILEHANDLE|FS|GET|HTTP|JS|PIPE|SIGINT|SIGNAL|TCP|TLS|TTY|UDP)[A-Z2]*$/,
+  /^(BLOBREADER|DIRHANDLE|DNSCHANNEL|ELDHISTOGRAM|HEAPSNAPSHOT|Immediate|MESSAGEPORT)$/,
+  /^(SHUTDOWNWRAP|STATWATCHER|STREAMPIPE|WORKER|WRITEWRAP|ZLIB)$/,
+];
 const CRYPTO_JOB = /^(?!HTTP).*REQUEST$/;
 /** @type {{_getActiveHandles: () => any[], _getActiveRequests: () => object[]}} */
 const { _getActiveHandles: activeHandles, _getActiveRequests: activeRequests } = Object(process);
@@ -26,8 +33,18 @@ const workers = new Set();
  */
 function addResource(resource, type) {
   applicationResources.add(resource);
-  const isOfAddon = type !== "Immediate" && !(type in asyncWrapProviders);
-  if (isOfAddon || type === "PROCESSWRAP" || CRYPTO_JOB.test(type)) jobs.set(resource, type);
+  // Node.js 26 gives this type also to jobs that it does not list, such as reading a whole file.
+  const isFileJob = type === "FSREQCALLBACK" && resource.constructor.name !== "FSReqCallback";
+  if (isFileJob || !OBSERVABLE_TYPES.some((it) => it.test(type))) jobs.set(resource, type);
+  if (CRYPTO_JOB.test(type)) {
+    wrap(resource, "run", (run) => {
+      // A synchronous job returns its result or throws, and has no callback.
+      jobs.delete(resource);
+      const result = run();
+      if (result === undefined || isPromise(result)) jobs.set(resource, type);
+      return result;
+    });
+  }
   if (type === "WORKER" || type === "ZLIB") workers.add(new WeakRef(resource));
 }
 
@@ -44,8 +61,8 @@ function childPids() {
 /** @returns {boolean} */
 function hasWorkInOtherThread() {
   for (const [job, type] of jobs) {
-    // Neither a failed spawn nor a synchronous job has a callback.
-    if (type === "PROCESSWRAP" ? !job.pid : CRYPTO_JOB.test(type) && !job.ondone) jobs.delete(job);
+    // A failed spawn has no callback.
+    if (type === "PROCESSWRAP" && !job.pid) jobs.delete(job);
   }
   for (const reference of workers) {
     const worker = reference.deref();

@@ -1,4 +1,4 @@
-"""Scores default hunts on suites/accuracy. docs/reference/hunt.md has the figures.
+"""Scores complete hunts on suites/accuracy. docs/reference/hunt.md has the figures.
 Usage: python tests/applications/hunt_accuracy.py [python|go|node]...
 
 The files in an application's `_repaired` make its twin. A mistake in its `mistakes.json` is found
@@ -34,7 +34,7 @@ def hunt(language, is_repaired):
         if language == "node":
             modules = install.node_packages(SUITES / "node", "node-suites")
             (root / "node_modules").symlink_to(modules)
-        command = [binary(), "hunt", "--output", "json", "--", *COMMANDS[language]]
+        command = [binary(), "hunt", "--output=json", "--budget=12m", "--", *COMMANDS[language]]
         finished = project.run(command, None)
     assert finished.returncode in (0, 1), finished.stderr
     return json.loads(finished.stdout)
@@ -51,10 +51,15 @@ def score(language, broken, twin):
     errors = [it for it in broken["findings"] if it["id"] not in in_twin]
     missed = [it["name"] for it in mistakes if not any(shows(error, it) for error in errors)]
     unexplained = {error["id"] for error in errors if not any(shows(error, it) for it in mistakes)}
+    twin_warnings = {it["id"] for it in twin["warnings"]}
+    reported = errors + [it for it in broken["warnings"] if it["id"] not in twin_warnings]
+    unreported = [it["name"] for it in mistakes if not any(shows(one, it) for one in reported)]
     tried, planned = (sum(it[name] for it in broken["kinds"]) for name in ("tried", "planned"))
     print(f"{language}: {len(mistakes) - len(missed)} of {len(mistakes)} mistakes as errors")
     print(f"  faults tried: {tried} of {planned}")
     print("  missed:", *missed)
+    print("  not even a warning:", *unreported)
+    print("  hunt:", broken["summary"], "\n  twin:", twin["summary"])
     print("  other errors:", *sorted(in_twin | unexplained), flush=True)
 
 

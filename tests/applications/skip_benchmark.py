@@ -1,6 +1,6 @@
 """Measures how long Meridian takes to skip time: `python tests/applications/skip_benchmark.py`.
 
-It needs MERIDIAN_BIN, and the packages that the rotation examples name.
+It needs MERIDIAN_BIN, the packages that the rotation examples name, and grpc-js in NODE_PATH.
 """
 
 import http.client
@@ -47,10 +47,9 @@ def cluster(*flags: str) -> Iterator[str]:
             process.terminate()
 
 
-def example(name: str, profile: str) -> None:
+def example(name: str, profile: str, *command: str) -> None:
     flags = ("test", "--skip-waits", "--output", "json", "--profile", profile)
-    command = ("--", sys.executable, str(EXAMPLES / name))
-    rounds = [measure(*flags, "--random-seed", str(it), *command) for it in range(ROUNDS)]
+    rounds = [measure(*flags, "--random-seed", str(it), "--", *command) for it in range(ROUNDS)]
     real, cpu, emulated = map(median, zip(*rounds, strict=True))
     ratio = median(it[0] / it[1] for it in rounds)
     print(f"{name}, {profile}: {emulated:.0f} s in {real:.1f} s, {cpu:.1f} s of CPU, {ratio:.2f}")
@@ -86,5 +85,7 @@ if __name__ == "__main__":
         idle_skips("--data-dir", directory)
     key_rotate()
     for file in ("rotate_boto3.py", "rotate_grpc.py"):
-        example(file, "aws-typical")
-        example(file, "aws-worst")
+        for profile in ("aws-typical", "aws-worst"):
+            example(file, profile, sys.executable, str(EXAMPLES / file))
+    client = Path(__file__).with_name("waits") / "rotate.cjs"
+    example("grpc-js", "aws-typical", "node", str(client), str(EXAMPLES.with_name("proto")), "900")

@@ -174,7 +174,7 @@ impl Finding {
         let is_mild = matches!(self.rule, Rule::NotIdempotent | Rule::KeyLeftOver);
         (
             Reverse(self.severity),
-            self.is_giving_up(),
+            self.is_giving_up() || self.needs_every_region,
             !self.silent,
             is_mild,
             self.id.clone(),

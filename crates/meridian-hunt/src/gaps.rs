@@ -2,9 +2,9 @@
 
 use meridian_analysis::Gaps;
 use meridian_harness::races::LOOK_BACK_WRITES;
+use meridian_harness::trace::Capability;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use meridian_harness::trace::Capability;
 
 use crate::kind::Kind;
 use crate::rules::deadlines::why_cache_is_untested;

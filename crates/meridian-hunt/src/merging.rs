@@ -25,6 +25,8 @@ pub struct ErrorAtPath {
 pub enum Reaction {
     /// It repeats the request until that succeeds.
     Retries,
+    /// The same with other work in between, such as a search for a key. It may depend on the error.
+    Recovers,
     /// It sends nothing more, and passes the error on.
     GivesUp,
     /// Anything else, such as a failover. Such code often handles only some errors.
@@ -76,7 +78,10 @@ impl Reactions {
             return false;
         };
         let reactions: BTreeSet<Reaction> = tried.values().copied().collect();
-        if reactions.len() > 1 || reactions.contains(&Reaction::Other) {
+        if let Some(reaction) = tried.get(&error.form) {
+            return *reaction != Reaction::Other;
+        }
+        if reactions != [Reaction::Retries].into() && reactions != [Reaction::GivesUp].into() {
             return false;
         }
         let similar_paths = paths.values().filter(|other| {
@@ -87,7 +92,7 @@ impl Reactions {
         let to_this_form: BTreeSet<Reaction> = similar_paths
             .filter_map(|it| it.get(&error.form).copied())
             .collect();
-        tried.contains_key(&error.form) || to_this_form == reactions
+        to_this_form == reactions
     }
 
     pub fn has_path_of(&self, error: ErrorAtPath) -> bool {

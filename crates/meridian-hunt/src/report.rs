@@ -31,6 +31,7 @@ pub struct Report {
     pub fault_free_failed: bool,
     pub(crate) setup_gaps: Gaps,
     pub(crate) has_lost_plugin: bool,
+    pub(crate) has_untested_cache: bool,
     pub(crate) unsupported_runners: BTreeSet<String>,
     /// With the fault-free run.
     pub runs: usize,
@@ -176,6 +177,9 @@ impl Report {
                 (false, true) => Some("not in --only"),
                 (false, false) => Some("only with --only"),
                 (true, _) if first_untried() => Some("depends on faults that were not tried"),
+                (true, _) if kind == Kind::Caches && self.has_untested_cache => {
+                    Some("no plugin sees the cache")
+                }
                 (true, _) => Some("no matching call"),
             };
             let (errors, warnings) = (

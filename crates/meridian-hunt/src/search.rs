@@ -38,6 +38,7 @@ use crate::gaps::OUT_OF_TIME;
 use crate::kind::Kind;
 use crate::plan::{Candidate, Plan, State};
 use crate::report::{Report, Unconfirmed};
+use crate::rules::deadlines::why_cache_is_untested;
 use crate::runner::{Run, RunExecutor, RunRequest, Runner, last_lines};
 use crate::schedule::{Costs, HANG_TIME, Trial, delay_of, next_run};
 use crate::suite::{Suite, TestId};
@@ -218,7 +219,7 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
     if let Some(variable) = search
         .fault_free
         .lost_plugin
-        .filter(|_| unsupported.is_empty())
+        .filter(|_| unsupported.is_empty() && search.fault_free.trace.missing.is_empty())
     {
         search.note(format!(
             "the plugin did not load, so tests and lines are unknown: the command must keep ${variable}, not replace it, and must not bundle the SDK"
@@ -260,6 +261,12 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         ),
         fault_free_failed: search.fault_free.failure_of(&None).is_some(),
         has_lost_plugin: search.fault_free.lost_plugin.is_some(),
+        has_untested_cache: search
+            .fault_free
+            .trace
+            .requests
+            .iter()
+            .any(|it| why_cache_is_untested(it).is_some()),
         unsupported_runners: unsupported.clone(),
         needed_budget,
         unconfirmed: progress.unconfirmed,

@@ -20,6 +20,7 @@ mod known_ciphertexts;
 pub mod merge;
 mod merged_history;
 pub mod open_call;
+mod open_waits;
 mod outcomes;
 mod part;
 mod proposals;
@@ -78,7 +79,7 @@ struct State {
     /// The faults that the history has as active, by their IDs.
     faults: BTreeMap<String, Fault>,
     /// Set during a run of the harness.
-    waits: Option<waits::Waits>,
+    waits: Option<open_waits::Waits>,
 }
 
 impl Recorder {

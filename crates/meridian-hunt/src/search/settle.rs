@@ -83,6 +83,13 @@ fn retries_its_step(evidence: &Evidence<'_>) -> bool {
             || successes(evidence.run, refused) == successes(evidence.fault_free, refused))
 }
 
+/// Whether a refused write has succeeded in the end, as often as without the fault.
+fn recovers(evidence: &Evidence<'_>) -> bool {
+    let refused = evidence.requests()[0];
+    let [usual, actual] = [evidence.fault_free, evidence.run].map(|it| successes(it, refused));
+    is_write(refused) && !refused.path().is_empty() && actual == usual && actual > 0
+}
+
 fn reaction(evidence: &Evidence<'_>, problem: Option<&Problem>) -> Reaction {
     let requests = evidence.requests();
     let only_repeats = || {
@@ -94,6 +101,7 @@ fn reaction(evidence: &Evidence<'_>, problem: Option<&Problem>) -> Reaction {
     match problem.map(|it| (it.cause.rule, it.is_direct)) {
         None | Some((Rule::SlowFailover, _)) if retries_its_step(evidence) => Reaction::Retries,
         Some((Rule::GivesUp | Rule::NoFailover, true)) if only_repeats() => Reaction::GivesUp,
+        None if recovers(evidence) => Reaction::Recovers,
         _ => Reaction::Other,
     }
 }
@@ -198,8 +206,11 @@ impl Search<'_> {
         if matches!(verdict, Verdict::Survived) && has_coped() {
             return self.settle(trial, evidence, verdict, false);
         }
+        // The fault that the failed request has noticed gets the test to itself.
+        let is_failure_of_other = matches!(verdict, Verdict::Problem(it)
+            if !it.fatal.faults.is_empty() && !it.fatal.faults.contains(&evidence.offset));
         let candidate = &mut self.progress.borrow_mut().plan.candidates[index];
-        (candidate.state, candidate.shares_test) = (State::Waiting, Some(false));
+        (candidate.state, candidate.shares_test) = (State::Waiting, Some(is_failure_of_other));
     }
 
     /// The same client would outlast the others too, and each would take as long.

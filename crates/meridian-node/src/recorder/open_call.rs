@@ -16,9 +16,9 @@ use tokio::sync::watch;
 use crate::faults::injection::Injection;
 use crate::recorder::call_style::manner;
 use crate::recorder::known_ciphertexts::KnownCiphertext;
+use crate::recorder::open_waits::PolledRequest;
 use crate::recorder::part::Note;
 use crate::recorder::request_facts::{RequestFacts, ciphertext_print};
-use crate::recorder::waits::PolledRequest;
 use crate::recorder::{Recorder, State, number};
 use crate::state::raft_node::RaftNode;
 

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use meridian_analysis::key::wait_cause;
 use meridian_chaos::explain::{ClusterFacts, Explanation};
@@ -12,17 +11,15 @@ use meridian_judge::call::BYSTANDER;
 use meridian_judge::history::HistoryEvent;
 use meridian_judge::wait::{Wait, WaitCause, WaitEnd};
 use meridian_kms::{Caller, Operation};
-use meridian_proto::v1::KeySetState;
 
 use crate::faults::active_faults::ActiveFaults;
 use crate::recorder::agreed::AgreedRegion;
 use crate::recorder::journal::Journal;
+use crate::recorder::open_waits::{OpenWait, Poll, Waits};
 use crate::recorder::{Recorder, State};
 
 mod polls;
 mod streams;
-
-pub(super) use polls::PolledRequest;
 
 /// Waits that a client may still continue. Beyond this number, the oldest is over.
 const CONTINUABLE_MAX: usize = 256;
@@ -30,32 +27,11 @@ const CONTINUABLE_MAX: usize = 256;
 /// A client that stops sooner after a new answer has not waited for another.
 const REACTION_MS: i64 = 1_000;
 
-pub(super) struct Waits {
-    pub faults: ActiveFaults,
-    /// The one that was last repeated comes last.
-    polls: Vec<polls::Poll>,
-    streams: BTreeMap<u64, streams::Stream>,
-    streams_opened: u64,
-    /// Streams that ended before their key changed. The next one for the same key continues the wait.
-    ended_streams: Vec<OpenWait>,
-}
-
 /// The parts of the recorder's state that waits need.
 pub(super) struct WaitLog<'a> {
     waits: &'a mut Waits,
     agreed: &'a [AgreedRegion],
     journal: &'a mut Journal,
-}
-
-struct OpenWait {
-    wait: Wait,
-    skipped_at_start: Duration,
-    /// The cluster when the client was last seen waiting.
-    cluster: ClusterFacts,
-    /// That of its last answer.
-    explanation: Option<Explanation>,
-    /// The last message of its streams, and when that first arrived by the client's clock.
-    last_state: Option<(Box<KeySetState>, i64)>,
 }
 
 /// Meridian's own clients explain their waits themselves.
@@ -140,7 +116,7 @@ impl WaitLog<'_> {
             .ended_streams
             .extract_if(.., |it| is_over(&it.wait));
         let waits: Vec<Wait> = polls
-            .filter_map(polls::Poll::finish)
+            .filter_map(Poll::finish)
             .chain(streams.map(OpenWait::finish))
             .collect();
         self.write(waits);

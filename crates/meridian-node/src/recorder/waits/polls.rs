@@ -3,36 +3,13 @@
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use meridian_api::CallError;
-use meridian_chaos::explain::Explanation;
 use meridian_judge::history::Manner;
 use meridian_judge::wait::{POLL_COUNT, Wait, WaitEnd, reads_state};
-use meridian_kms::{Caller, KeyRef, Operation, RegionName, Response};
+use meridian_kms::{Caller, Operation, RegionName, Response};
 
-use super::{CONTINUABLE_MAX, OpenWait, REACTION_MS, WaitLog, is_application};
+use super::{CONTINUABLE_MAX, REACTION_MS, WaitLog, is_application};
 use crate::recorder::State;
-
-/// A request that may begin, continue or end a wait.
-pub struct PolledRequest {
-    /// Equal for the repetitions of a request.
-    digest: u64,
-    region: RegionName,
-    operation: Operation,
-    request_id: String,
-    key_name: Option<String>,
-    pub key: Option<KeyRef>,
-    pub explanation: Option<Explanation>,
-}
-
-pub(super) struct Poll {
-    pub open: OpenWait,
-    digest: u64,
-    /// A hash of the last answer, and how often it has come in a row.
-    answer: u64,
-    times: u32,
-    has_repeated: bool,
-    /// The client has also used the key, so it may read it before each use.
-    is_between_uses: bool,
-}
+use crate::recorder::open_waits::{Poll, PolledRequest};
 
 fn hash(value: impl std::hash::Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(value)

@@ -8,18 +8,9 @@ use meridian_judge::wait::{POLL_COUNT, Wait, WaitEnd};
 use meridian_kms::{Caller, KmsArn, RegionName, WATCH_KEY_SET};
 use meridian_proto::v1::KeySetState;
 
-use super::{CONTINUABLE_MAX, OpenWait, REACTION_MS, WaitLog, is_application};
+use super::{CONTINUABLE_MAX, REACTION_MS, WaitLog, is_application};
 use crate::recorder::Recorder;
-
-pub(super) struct Stream {
-    open: OpenWait,
-    /// By the client's clock, which `meridian clock skip` does not move.
-    last_message_ms: Option<i64>,
-    has_seen_change: bool,
-    /// From then on, a client that cancels the stream does so because of its deadline.
-    deadline: Option<Instant>,
-    outcome: OutcomeSlot,
-}
+use crate::recorder::open_waits::{OpenWait, Stream};
 
 /// Dropping it records that the client has closed the stream.
 pub struct RecordedStream {

@@ -63,6 +63,19 @@ def test_each_run_of_a_hunt_starts_from_the_users_state(tmp_path, state):
     assert (file.read_text() if file.exists() else None) == state
 
 
+def test_a_computed_directory_and_a_new_workspace_are_restored(tmp_path):
+    script = """set -e; cd "$(dirname "$0")"
+        mkdir -p terraform.tfstate.d .terraform; mkdir terraform.tfstate.d/ci
+        echo ci > .terraform/environment
+        ../tofu apply terraform.tfstate"""
+    files = {"keys/deploy.sh": script, "keys/terraform.tfstate": STATE}
+    project = terraform_project(tmp_path, files)
+    (tmp_path / "main.tf").unlink()
+    assert project.hunt("--only=slow-calls", "--", "sh", "keys/deploy.sh", code=0)["survives"]
+    assert (tmp_path / "keys/terraform.tfstate").read_text() == STATE
+    assert not (tmp_path / "keys/.terraform/environment").exists()
+
+
 def test_input_that_the_command_does_not_get_is_named():
     with open(__file__) as answers:
         finished = meridian_test(*program('kms("ListKeys")'), stdin=answers)

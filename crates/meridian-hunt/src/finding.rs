@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context;
 use meridian_analysis::WaitSummary;
@@ -19,9 +18,6 @@ use crate::race::KnownRace;
 
 /// Where the files of findings go by default, in the working directory.
 const DEFAULT_DIRECTORY: &str = ".meridian-hunt";
-
-/// A failure is not confirmed in real time if that takes this much longer.
-pub(crate) const REAL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// How many other failures of the same cause a finding lists.
 const ALSO_MAX: usize = 10;
@@ -257,9 +253,8 @@ impl Finding {
                 "judged by the name of the error's type, which blames the key or the data".into(),
             ));
         }
-        if self.rests_on_skipped_time && self.severity == Severity::Error {
-            let seconds = REAL_TIME_MAX.as_secs();
-            details.push(("note", format!("not confirmed in real time, which would take over {seconds} s: the command below does that")));
+        if self.rests_on_skipped_time {
+            details.push(("note", "time was skipped, and this was not confirmed in real time; its scenario runs in real time".into()));
         }
         details.extend(self.also.iter().map(|it| ("also", it.clone())));
         details.push(("advice", self.full_advice()));

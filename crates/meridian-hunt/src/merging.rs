@@ -9,11 +9,12 @@ use meridian_scenario::TestFault;
 use serde::{Deserialize, Serialize};
 
 use crate::kind::Kind;
-use crate::suite::{Call, Suite, hash, is_write, shape, shapes};
+use crate::suite::{Call, Suite, hash, shape, shapes};
 
 /// A lasting error at a call path. All fields are hashes.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct ErrorAtPath {
+    /// With the line that sends the request, because another line may catch one of the errors.
     client: u64,
     pub call_path: u64,
     /// The error code, or how the region is down.
@@ -40,14 +41,12 @@ pub struct Reactions(BTreeMap<u64, BTreeMap<u64, BTreeMap<u64, Reaction>>>);
 impl ErrorAtPath {
     pub fn new(kind: Kind, fault: &TestFault, call: &Call<'_>, suite: &Suite) -> ErrorAtPath {
         let request = call.request;
-        // After a server error, unlike after throttling, a write may need code of its own.
-        let writing_line = request.stack.first().filter(|_| is_write(request));
         // Where another region could serve the request, the verdict depends on more.
         let spares = suite.spare_regions(request);
         let chooses_regions = suite.chooses_regions(&request.scope.test);
         let failover = (!spares.is_empty()).then_some((kind, spares, chooses_regions));
         ErrorAtPath {
-            client: hash((&request.client, writing_line)),
+            client: hash((&request.client, request.stack.first())),
             call_path: hash((
                 &call.site,
                 shape(request),

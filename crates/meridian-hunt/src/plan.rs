@@ -257,10 +257,11 @@ impl Plan {
             first.is_none() && fault_kind.properties().on_failure == OnFailure::Outage;
         let error = (is_lasting_error && !variant.fault.is_timed_outage())
             .then(|| ErrorAtPath::new(kind, &variant.fault, call, suite));
-        let unless_error = first_kind.filter(|it| it.properties().on_failure != OnFailure::Outage);
+        let first_kind_except_outages =
+            first_kind.filter(|it| it.properties().on_failure != OnFailure::Outage);
         let follow_up = first.map(|it| {
             hash((
-                unless_error,
+                first_kind_except_outages,
                 &it.operation,
                 &variant.label,
                 &call.site,

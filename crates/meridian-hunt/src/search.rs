@@ -141,8 +141,6 @@ struct Progress {
     /// The tests that also fail without a fault.
     unstable: BTreeSet<TestId>,
     may_cache_errors: Vec<Trial>,
-    /// A test has failed only because time was skipped.
-    skipping_has_failed: bool,
 }
 
 /// A run that is not settled yet.
@@ -160,8 +158,8 @@ pub async fn hunt(options: &Options<'_>, control: &Control) -> anyhow::Result<Re
     let runner = Runner::new(&options.plan, control, options.before_each.as_deref()).await?;
     if runner.shares_state() {
         (options.on_event)(Event::Note(
-            "runs go one at a time, and each starts from Terraform's present local state, which is restored at the end: \
-             it will lack what the runs create outside the cluster",
+            "runs go one at a time, and Terraform's local state is restored after each: resources that \
+             other providers create in a run will remain, but be in no state",
         ));
     }
     search(options, &runner).await
@@ -192,7 +190,6 @@ async fn search(options: &Options<'_>, executor: &dyn RunExecutor) -> anyhow::Re
         need_whole_suite: BTreeSet::new(),
         unstable: BTreeSet::new(),
         may_cache_errors: Vec::new(),
-        skipping_has_failed: false,
     });
     let search = Search {
         options,

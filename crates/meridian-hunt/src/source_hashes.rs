@@ -15,7 +15,10 @@ const EXTENSIONS: &str = "c cc cjs cpp cs cts ex go groovy h java js jsx kt lock
 pub fn source_hashes(fault_free: &Trace, inputs: &[PathBuf]) -> BTreeMap<String, u64> {
     let is_source = |name: &str| {
         let extension = name.rsplit_once('.').map(|it| it.1);
-        EXTENSIONS.split(' ').any(|it| Some(it) == extension)
+        ["Makefile", "package.json", "pom.xml", ".tf.json"]
+            .iter()
+            .any(|it| name.ends_with(it))
+            || EXTENSIONS.split(' ').any(|it| Some(it) == extension)
     };
     let frames = fault_free.requests.iter().flat_map(|it| &it.stack);
     let mut files: BTreeSet<PathBuf> = frames.map(|it| PathBuf::from(&it.file)).collect();
@@ -23,9 +26,16 @@ pub fn source_hashes(fault_free: &Trace, inputs: &[PathBuf]) -> BTreeMap<String,
     files.extend(inputs.iter().cloned());
     let entry = |path: &PathBuf| {
         let name = path.strip_prefix(".").unwrap_or(path).display().to_string();
-        // Only the length stands for a large or binary file.
-        let length = path.metadata().ok()?.len();
-        Some((name, hash((length, project_file::read(path).as_str()))))
+        let (metadata, text) = (
+            path.metadata().ok().filter(|it| it.is_file())?,
+            project_file::read(path),
+        );
+        // Its date stands for the contents of a large or binary file.
+        let modified = metadata
+            .modified()
+            .ok()
+            .filter(|_| text.is_empty() && metadata.len() > 0);
+        Some((name, hash((modified, text.as_str()))))
     };
     files.iter().filter_map(entry).collect()
 }

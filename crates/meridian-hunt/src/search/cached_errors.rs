@@ -29,12 +29,14 @@ impl Search<'_> {
     /// Repeats such trials in runs of the whole suite.
     pub(super) async fn find_cached_errors(&self) -> anyhow::Result<()> {
         let mut by_test: BTreeMap<_, Vec<Trial>> = BTreeMap::new();
-        for trial in std::mem::take(&mut self.progress.borrow_mut().may_cache_errors) {
+        for trial in self.progress.borrow().may_cache_errors.clone() {
             by_test.entry(trial.test().clone()).or_default().push(trial);
         }
         loop {
             let trials: Vec<Trial> = by_test.values_mut().filter_map(Vec::pop).collect();
             if trials.is_empty() {
+                // Until here, an interrupted hunt saves them.
+                self.progress.borrow_mut().may_cache_errors.clear();
                 return Ok(());
             }
             let Some(run) = self.run_whole_suite(&trials).await? else {

@@ -39,9 +39,13 @@ impl Search<'_> {
     /// Saves the progress, in which all unfinished candidates wait again. A finished hunt leaves no file.
     pub(super) fn save(&self, fingerprint: Fingerprint) -> anyhow::Result<()> {
         let mut progress = self.progress.borrow().clone();
-        let mut is_finished = true;
+        let mut is_finished = progress.may_cache_errors.is_empty();
         for candidate in &mut progress.plan.candidates {
             if is_unfinished(candidate.state) {
+                if candidate.state != State::Waiting {
+                    // It must not be merged with its own run, whose failure is still unconfirmed.
+                    (candidate.error, candidate.follow_up) = (None, None);
+                }
                 (candidate.state, is_finished) = (State::Waiting, false);
             }
         }

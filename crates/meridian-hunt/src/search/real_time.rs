@@ -4,7 +4,6 @@
 use meridian_harness::SkipWaits;
 
 use super::Search;
-use crate::finding::{REAL_TIME_MAX, Severity};
 use crate::gaps::UNCONFIRMED;
 use crate::plan::State;
 use crate::runner::Run;
@@ -12,17 +11,6 @@ use crate::schedule::Trial;
 use crate::verdict::{Problem, Verdict};
 
 impl Search<'_> {
-    /// Whether a problem has to be repeated in real time. A warning is worth that only once skipping has
-    /// broken this application.
-    pub(super) fn needs_real_time(&self, problem: &Problem) -> bool {
-        let is_worth_it =
-            problem.severity == Severity::Error || self.progress.borrow().skipping_has_failed;
-        is_worth_it
-            && problem
-                .real_time_needed
-                .is_some_and(|it| it <= REAL_TIME_MAX)
-    }
-
     /// Returns the failure in real time. Without one, the trial is settled.
     pub(super) async fn repeat_in_real_time(
         &self,
@@ -40,7 +28,6 @@ impl Search<'_> {
         match evidence.verdict() {
             Verdict::Problem(problem) => return Ok(Some((*problem, run))),
             Verdict::Survived => {
-                self.progress.borrow_mut().skipping_has_failed = true;
                 self.note(format!(
                     "{} failed when waits were skipped, and passed the same fault in real time: \
                      it may read a clock that does not skip, or be flaky",

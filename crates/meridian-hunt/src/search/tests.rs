@@ -578,8 +578,7 @@ fn a_client_that_retries_gets_many_refusals_in_one_run_and_each_failure_alone() 
     assert_eq!(lines.collect::<Vec<_>>(), [3]);
 }
 
-const FOUR_LINES: &str =
-    "a us Encrypt app:1; a us Decrypt app:2; a us Sign app:3; a us Verify app:4";
+const FOUR_LINES: &str = "a us Encrypt app:9<app:1; a us Decrypt app:9<app:2; a us Sign app:9<app:3; a us Verify app:9<app:4";
 
 fn is_lasting_error(fault: &TestFault) -> bool {
     matches!(
@@ -716,4 +715,30 @@ fn an_unconfirmed_failure_names_all_faults_that_may_be_its_cause() {
         name.contains("CreateGrant") && name.contains("EnableKeyRotation"),
         "{name}"
     );
+}
+
+#[test]
+fn a_line_that_mishandles_one_error_is_not_merged_with_other_lines() {
+    let script = |it: &Situation<'_>| match it.faults[..] {
+        [it] if it.operation == "Decrypt" && it.effect == TestEffect::Disconnect => WRONG,
+        [it] if is_lasting_error(it) => Raises,
+        _ => Handles,
+    };
+    let report = Scripted::new("a us Encrypt app:1; a us Decrypt app:2", &script).hunt(&[]);
+    assert_eq!(report.status(), Status::Failed);
+}
+
+#[test]
+fn a_continued_hunt_confirms_a_failure_wherever_the_first_one_stopped() {
+    let script = when(|it| matches!(it.effect, TestEffect::Outage { .. }), Raises);
+    for budget in 1..8 {
+        let mut suite = Scripted::new(REPLICATED, &script);
+        suite.continues = true;
+        suite.hunt_within(&[], budget, 1);
+        assert_eq!(
+            found(&suite.hunt(&[])),
+            "no-failover",
+            "after {budget} runs"
+        );
+    }
 }

@@ -1,6 +1,8 @@
 //! From a failure to a finding: halves the faults, shrinks them, and repeats the failure with its
 //! test alone.
 
+use std::time::Duration;
+
 use meridian_chaos::Effect;
 use meridian_scenario::TestEffect;
 use meridian_scenario::test_fault::Until;
@@ -15,6 +17,9 @@ use crate::rules::staleness::STALE_READS;
 use crate::runner::Run;
 use crate::schedule::Trial;
 use crate::verdict::{Problem, Verdict};
+
+/// A failure is not confirmed in real time if that takes this much longer.
+const REAL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// What a trial does when its test runs alone.
 enum Repeat {
@@ -183,7 +188,10 @@ impl Search<'_> {
         (problem, run): (Problem, Run),
         sometimes: bool,
     ) -> anyhow::Result<()> {
-        if !sometimes && !self.is_known(&problem) && self.needs_real_time(&problem) {
+        let needs_real_time = problem
+            .real_time_needed
+            .is_some_and(|it| it <= REAL_TIME_MAX);
+        if needs_real_time && !sometimes && !self.is_known(&problem) {
             return match self.repeat_in_real_time(trial).await? {
                 Some((problem, run)) if self.control(trial).await? => {
                     self.record(trial, &problem, &run, false)

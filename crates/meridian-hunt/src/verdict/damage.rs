@@ -73,10 +73,11 @@ impl Evidence<'_> {
             Rule::Damage
         };
         let problem = self.problem(rule, fault, trigger, false, error);
-        let failed = last_unhandled(&self.requests(), self.suite)
-            .filter(|_| damage.actual < damage.expected);
+        let requests = self.requests();
+        let failed = last_unhandled(&requests, self.suite);
+        let stale_read = requests.iter().copied().find(|it| it.missed.is_some());
         let is_printed = |code: &str| test.is_none() && self.run.output.contains(code);
-        let fatal = failed.unwrap_or(trigger);
+        let fatal = failed.or(stale_read).unwrap_or(trigger);
         Some(Problem {
             severity: severity.min(problem.severity),
             fatal: fatal.clone(),

@@ -159,11 +159,7 @@ impl HuntArgs {
         let options = Options {
             continues: self.continues,
             settings: self.settings(),
-            inputs: self
-                .cluster
-                .input_files()
-                .chain([PathBuf::from(&self.command[0])])
-                .collect(),
+            inputs: self.cluster.input_files().chain(self.programs()).collect(),
             plan,
             budget: self.budget,
             budget_excludes_build: !self.given.has("budget"),
@@ -221,6 +217,15 @@ impl HuntArgs {
         }
     }
 
+    /// The words of the command that may name a program or a script, and not one of its outputs.
+    fn programs(&self) -> impl Iterator<Item = PathBuf> {
+        let words = self.command.iter().map(PathBuf::from);
+        words.filter(|it| {
+            it.extension()
+                .is_none_or(|it| it == "jar" || it == "yaml" || it == "yml")
+        })
+    }
+
     /// The part of the command line that decides what a hunt finds.
     fn settings(&self) -> String {
         let mut line = CommandLine::new("meridian hunt");
@@ -240,6 +245,9 @@ impl HuntArgs {
     fn line_to_continue(&self, budget: Duration) -> String {
         let mut line = CommandLine::new("meridian hunt --continue");
         line.option("--findings-dir", &self.findings_dir);
+        line.option("--junit", &self.junit);
+        line.option("--sarif", &self.sarif);
+        line.option("--summary", &self.summary);
         line.option("--budget", [format!("{}m", budget.as_secs() / 60 + 1)]);
         self.given
             .add_to::<HuntArgs>(&mut line, &["budget", "continue"]);

@@ -29,12 +29,14 @@ pub struct TerraformStates {
     /// They need not exist yet.
     local_files: BTreeSet<PathBuf>,
     remote_backends: BTreeSet<String>,
+    has_unknown_directory: bool,
 }
 
 /// The local states at one time. Dropping it restores them.
 pub struct TerraformSnapshot {
     states: TerraformStates,
     contents: BTreeMap<PathBuf, Contents>,
+    workspaces: BTreeSet<PathBuf>,
 }
 
 impl TerraformStates {
@@ -47,27 +49,41 @@ impl TerraformStates {
                 .join(&invocation.directory)
                 .join(option(invocation, "chdir").unwrap_or_default());
             let directory: PathBuf = directory.components().collect();
-            let (backend, path) = backend_of(&directory).unwrap_or(("local".into(), None));
-            let given = ["state", "state-out"].map(|it| option(invocation, it));
-            let files = given.into_iter().chain([path.as_deref(), Some(STATE_FILE)]);
-            states
-                .local_files
-                .extend(files.flatten().map(|it| directory.join(it)));
-            states
-                .remote_backends
-                .extend(Some(backend).filter(|it| it != "local"));
-            states.directories.insert(directory);
+            let is_known = directory.join(STATE_FILE).exists()
+                || configuration_files(&directory).next().is_some();
+            // A script has computed the directory, so it can be any of the project's.
+            let directories = if is_known {
+                [directory].into()
+            } else {
+                project_directories()
+            };
+            states.has_unknown_directory |= directories.is_empty();
+            directories
+                .into_iter()
+                .for_each(|it| states.add(invocation, it));
         }
         states
     }
 
-    /// With those of all workspaces.
-    fn files(&self) -> Vec<PathBuf> {
-        let workspaces = self
-            .directories
+    fn add(&mut self, invocation: &Invocation, directory: PathBuf) {
+        let (backend, path) = backend_of(&directory).unwrap_or(("local".into(), None));
+        let given = ["state", "state-out"].map(|it| option(invocation, it));
+        let files = given.into_iter().chain([path.as_deref(), Some(STATE_FILE)]);
+        self.local_files
+            .extend(files.flatten().map(|it| directory.join(it)));
+        self.remote_backends
+            .extend(Some(backend).filter(|it| it != "local"));
+        self.directories.insert(directory);
+    }
+
+    fn workspaces(&self) -> impl Iterator<Item = PathBuf> {
+        self.directories
             .iter()
-            .flat_map(|it| entries(&it.join("terraform.tfstate.d")));
-        let of_workspaces = workspaces.map(|it| it.join(STATE_FILE));
+            .flat_map(|it| entries(&it.join("terraform.tfstate.d")))
+    }
+
+    fn files(&self) -> Vec<PathBuf> {
+        let of_workspaces = self.workspaces().map(|it| it.join(STATE_FILE));
         self.local_files
             .iter()
             .cloned()
@@ -100,6 +116,11 @@ impl TerraformStates {
         warnings.extend(self.remote_backends.iter().map(|it| {
             terminal(&format!("Terraform's state is in the backend `{it}`. {EFFECT}, and Meridian cannot copy or restore it: use a workspace of its own"))
         }));
+        if self.has_unknown_directory {
+            warnings.push(format!(
+                "Meridian cannot find Terraform's state, so it keeps no copy. {EFFECT}"
+            ));
+        }
         Ok(warnings)
     }
 
@@ -109,7 +130,7 @@ impl TerraformStates {
     /// A state cannot be read.
     pub fn snapshot(self) -> anyhow::Result<Option<TerraformSnapshot>> {
         let mut contents = BTreeMap::new();
-        for file in self.files_with_backups() {
+        for file in self.files_to_restore() {
             contents.extend(read(&file)?.map(|it| (file, it)));
         }
         let is_used = self
@@ -118,16 +139,23 @@ impl TerraformStates {
             .any(|it| configuration_files(it).next().is_some());
         Ok(
             (is_used || !contents.is_empty()).then(|| TerraformSnapshot {
+                workspaces: self.workspaces().collect(),
                 states: self,
                 contents,
             }),
         )
     }
 
-    fn files_with_backups(&self) -> impl Iterator<Item = PathBuf> + use<> {
+    /// The states, their backups, and the files that name the selected workspace.
+    fn files_to_restore(&self) -> impl Iterator<Item = PathBuf> {
+        let selections = self
+            .directories
+            .iter()
+            .map(|it| data_directory(it).join("environment"));
         self.files()
             .into_iter()
             .flat_map(|it| [it.with_added_extension("backup"), it])
+            .chain(selections)
     }
 }
 
@@ -137,9 +165,18 @@ impl TerraformSnapshot {
     pub fn restore(&self) -> anyhow::Result<()> {
         let mut files = self
             .states
-            .files_with_backups()
+            .files_to_restore()
             .chain(self.contents.keys().cloned());
-        files.try_for_each(|it| write(&it, self.contents.get(&it)))
+        files.try_for_each(|it| write(&it, self.contents.get(&it)))?;
+        for added in self
+            .states
+            .workspaces()
+            .filter(|it| !self.workspaces.contains(it))
+        {
+            // One that has other files stays.
+            let _ = std::fs::remove_dir(added);
+        }
+        Ok(())
     }
 }
 
@@ -168,7 +205,7 @@ fn option<'a>(invocation: &'a Invocation, name: &str) -> Option<&'a str> {
 
 /// The type of the backend and its `path`: as `init` has recorded them, or else as they are configured.
 fn backend_of(directory: &Path) -> Option<(String, Option<String>)> {
-    let data = directory.join(env_var(&["TF_DATA_DIR"]).unwrap_or(".terraform".into()));
+    let data = data_directory(directory);
     let recorded: serde_json::Value =
         serde_json::from_str(&project_file::read(&data.join(STATE_FILE))).unwrap_or_default();
     if let Some(name) = recorded["backend"]["type"].as_str() {
@@ -186,6 +223,18 @@ fn backend_of(directory: &Path) -> Option<(String, Option<String>)> {
         let path = body.split_once("path").and_then(|it| quoted(it.1));
         Some((quoted(header).unwrap_or("cloud".into()), path))
     })
+}
+
+fn project_directories() -> BTreeSet<PathBuf> {
+    let files = project_file::find(Path::new("."), |it| it == STATE_FILE || it.ends_with(".tf"));
+    files
+        .iter()
+        .filter_map(|it| it.parent().map(Path::to_owned))
+        .collect()
+}
+
+fn data_directory(directory: &Path) -> PathBuf {
+    directory.join(env_var(&["TF_DATA_DIR"]).unwrap_or(".terraform".into()))
 }
 
 fn configuration_files(directory: &Path) -> impl Iterator<Item = PathBuf> {

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+import install
 from cluster import ACCOUNT, Cluster
 from install import skip_reason
 
@@ -22,6 +23,14 @@ def program(name: str) -> str:
     if found is None:
         pytest.skip(skip_reason(name))
     return found
+
+
+def runtime(name: str) -> str:
+    """The path of one of `install.RUNTIMES`. Skips the test if it cannot be installed."""
+    try:
+        return str(install.runtime(name))
+    except install.Missing as error:
+        pytest.skip(str(error))
 
 
 def node_modules() -> Path:

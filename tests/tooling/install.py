@@ -34,6 +34,13 @@ CONDA = {
     "tofu": ["opentofu=1.11.5", "terraform-provider-aws=6.46.0"],
     "vault": ["vault=2.0.1"],
 }
+# The oldest and the newest runtime that the plugins accept, as conda-forge packages.
+RUNTIMES = {
+    "python-oldest": ["python=3.9.23"],
+    "python-newest": ["python=3.15.1"],
+    "node-oldest": ["nodejs=20.17.0"],
+    "node-newest": ["nodejs=26.10.0"],
+}
 # The Debian packages of each program.
 APT = {
     "chromium": ["chromium"],
@@ -73,7 +80,7 @@ def skip_reason(name: str) -> str:
         return f"needs {name}: install Node.js {NODE_MIN} or newer, or micromamba; then tests/run"
     if name in ("go", "gofmt"):
         return f"needs {name} {GO_MIN} or newer: micromamba install --channel conda-forge go"
-    if name in CONDA:
+    if name in CONDA or name in RUNTIMES:
         return f"needs {name}: install micromamba; then tests/run --all"
     return f"needs {name}: tests/run --all"
 
@@ -152,19 +159,34 @@ def node_packages(project: Path, name: str) -> Path:
 
 def conda_program(name: str, *others: str) -> bool:
     """Installs a program from conda-forge into BIN. Returns False without micromamba."""
-    prefix = BIN.parent / "+".join(CONDA[name]).replace("=", "-")
-    stamp = prefix / "installed"
-    if not stamp.exists():
-        if not shutil.which("micromamba"):
-            return False
-        shutil.rmtree(prefix, ignore_errors=True)
-        options = ["--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]
-        cache = ["--root-prefix", str(BIN.parent / "micromamba")]
-        _run("micromamba", "create", *options, *cache, "--prefix", prefix, *CONDA[name])
-        stamp.touch()
+    prefix = _conda_environment(CONDA[name])
+    if prefix is None:
+        return False
     for program in (name, *others):
         _link(prefix / "bin" / program)
     return True
+
+
+def runtime(name: str) -> Path:
+    """Installs one of RUNTIMES, which stays off the PATH. Returns its program."""
+    prefix = _conda_environment(RUNTIMES[name])
+    if prefix is None:
+        raise Missing(name)
+    return prefix / "bin" / name.partition("-")[0]
+
+
+def _conda_environment(packages: Sequence[str]) -> Path | None:
+    prefix = BIN.parent / "+".join(packages).replace("=", "-")
+    stamp = prefix / "installed"
+    if not stamp.exists():
+        if not shutil.which("micromamba"):
+            return None
+        shutil.rmtree(prefix, ignore_errors=True)
+        options = ["--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]
+        cache = ["--root-prefix", str(BIN.parent / "micromamba")]
+        _run("micromamba", "create", *options, *cache, "--prefix", prefix, *packages)
+        stamp.touch()
+    return prefix
 
 
 def cargo_tool(name: str) -> None:

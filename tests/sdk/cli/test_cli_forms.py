@@ -29,6 +29,7 @@ def test_env_prints_the_export_lines_of_a_running_cluster(cluster, monkeypatch):
         "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test",
         f"export AWS_DEFAULT_REGION={US}",
         f"export MERIDIAN_ENDPOINT={cluster.endpoint}",
+        f"export MERIDIAN_GRPC_TARGET={cluster.address}",
     ]
     monkeypatch.setenv("AWS_ACCESS_KEY_ID", "111122223333")
     lines = meridian("env", "--region", EU).stdout

@@ -38,7 +38,8 @@ pub(super) fn decide<B>(
     let is_trusted = !is_open || !is_domain_name(site.host().unwrap_or_default());
     let is_own = is_trusted && is_served_by(&site, request);
     let is_grpc = is_key_service(request.uri().path());
-    let is_api = Protocol::of(request).is_some() || is_root_preflight(request);
+    let is_aws = Protocol::of(request).is_some_and(|it| it != Protocol::Grpc);
+    let is_api = is_grpc || is_aws || is_root_preflight(request);
     let is_allowed = is_grpc && (is_own || is_local(&site))
         || is_api && allowed.iter().any(|it| it.matches(origin));
     match is_allowed {

@@ -50,8 +50,8 @@ async fn print_exports(endpoint: &str, region: Option<&str>) -> anyhow::Result<(
         console.say("export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test");
     }
     console.say(format!("export AWS_DEFAULT_REGION={region}"));
-    console.say(format!("export MERIDIAN_GRPC_TARGET={}", shell(&target)));
     console.say(format!("export MERIDIAN_ENDPOINT={endpoint}"));
+    console.say(format!("export MERIDIAN_GRPC_TARGET={}", shell(&target)));
     Ok(())
 }
 

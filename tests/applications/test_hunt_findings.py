@@ -64,7 +64,8 @@ def test_the_program_of_the_readme_gets_at_most_30_lines(tmp_path):
 def test_a_line_that_needs_every_region_is_named(tmp_path):
     source = """for region in ("us-east-1", "eu-west-1"):
         boto3.client("kms", region).encrypt(KeyId="alias/app", Plaintext=b"x")"""
-    seed = "version: 4\nkeys: [{region: us-east-1, replicas: [eu-west-1], aliases: [alias/app]}]"
+    seed = "version: 4\nkeys:\n"
+    seed += "- {name: app, region: us-east-1, replicas: [eu-west-1], aliases: [alias/app]}"
     app = project(tmp_path, source, seed=seed)
     printed = app.hunt("--only=regions-down", "--seed-file=seed", *APP, code=0)["printed"]
     assert "fails if any one of its regions is down" in printed

@@ -182,7 +182,7 @@ impl HuntArgs {
             FailOn::Warning => Severity::Warning,
         };
         let complete = report.needed_budget.map(|it| self.line_to_continue(it));
-        terminal.show_end(&report, &baseline.fixed(&report), complete);
+        terminal.show_end(&report, fail_on, &baseline.fixed(&report), complete);
         Console::new(self.output).document(&report.json(fail_on));
         self.write_files(&report, &baseline, fail_on)?;
         Ok(if report.fails_on(fail_on) && !self.update_baseline {

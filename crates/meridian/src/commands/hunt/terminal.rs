@@ -152,17 +152,18 @@ impl Terminal {
         }
     }
 
-    fn show_warnings(&self, groups: &[Vec<&Finding>]) {
+    fn show_warnings(&self, groups: &[Vec<&Finding>], fail_on: Severity) {
+        let has_details = self.verbose || fail_on == Severity::Warning;
         let (giving_up, listed): (Vec<_>, Vec<_>) =
             groups.iter().partition(|it| it[0].is_giving_up());
-        if self.verbose {
+        if has_details {
             for group in &listed {
                 self.show_finding(group[0]);
                 self.list_calls(group);
             }
         }
         self.console.say("");
-        for group in listed.iter().filter(|_| !self.verbose) {
+        for group in listed.iter().filter(|_| !has_details) {
             let it = group[0];
             let place = it
                 .location
@@ -183,7 +184,13 @@ impl Terminal {
 
     /// Shows what was learned after each error appeared, the warnings and the verdict. `complete` is the
     /// command line that continues the hunt.
-    pub fn show_end(&self, report: &Report, fixed: &[&str], complete: Option<String>) {
+    pub fn show_end(
+        &self,
+        report: &Report,
+        fail_on: Severity,
+        fixed: &[&str],
+        complete: Option<String>,
+    ) {
         let console = self.console;
         let (mut errors, warnings): (Vec<_>, Vec<_>) = report
             .groups()
@@ -191,7 +198,7 @@ impl Terminal {
             .partition(|it| it[0].severity == Severity::Error);
         errors.sort_by_key(|it| self.last_group.borrow().as_ref() != Some(&it[0].group));
         errors.iter().for_each(|it| self.list_calls(it));
-        self.show_warnings(&warnings);
+        self.show_warnings(&warnings, fail_on);
         for it in &report.unconfirmed {
             console.say(format!(
                 "{} failed once if {}",

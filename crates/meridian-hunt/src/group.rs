@@ -14,11 +14,15 @@ pub fn group_key(problem: &Problem) -> u64 {
             hash(outermost.or_else(|| request.scope.test.clone()))
         }
         _ if problem.frame.is_none() => hash(&problem.cause.id),
-        // One wait before a request covers every write that it can miss.
+        // One wait before a request covers every write that it can miss, but no stale answer to another request.
         Rule::StaleRead | Rule::ReplicationLag => hash((
             request.path(),
             &problem.frame,
             &request.operation,
+            problem
+                .race
+                .as_ref()
+                .map_or(&request.operation, |it| &it.request.operation),
             problem.waited.is_some(),
         )),
         // The line that sends the request can repair these for all its callers.

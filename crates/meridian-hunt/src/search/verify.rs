@@ -69,7 +69,10 @@ impl Search<'_> {
         if trial.0.len() == 1 && self.is_known(&problem) {
             return self.record(&trial, &problem, run, false);
         }
-        let needs_control = !problem.is_direct || self.progress.borrow().controls.is_empty();
+        // One control run shows whether state outside KMS outlives a run. Terraform's is restored.
+        let may_keep_state =
+            self.progress.borrow().controls.is_empty() && !self.executor.shares_state();
+        let needs_control = !problem.is_direct || may_keep_state;
         if needs_control
             && !self.happens_in_control(&trial, &problem)
             && !self.control(&trial).await?

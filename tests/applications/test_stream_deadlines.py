@@ -27,7 +27,7 @@ def client(request, tmp_path_factory):
         case "rust":
             return (rust_example("rotate_tonic"),)
     stories = go_stories_with_stubs(tmp_path_factory.mktemp("go"))
-    run(stories, program("go"), "build", "-o", "client", "./watch")
+    run(stories, program("go"), "build", "-o", "client", "./watchreplica")
     return (stories / "client",)
 
 

@@ -74,6 +74,9 @@ INSTEAD = {
         "",
         "test_grpcurl.py makes such calls",
     ),
+    """grpcurl -plaintext -d '{"fault": {"calls": {"region": "eu-west-1"}, """
+    """"break_stream": {"after": 1}, "first": 1}}' \\\n"""
+    "    127.0.0.1:4599 meridian.v1.Chaos/AddFault": ("", "test_grpcurl.py runs it"),
 }
 
 # Commands that start this test or the linters are left out, too.

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -39,3 +40,12 @@ def test_grpcurl_resets_a_cluster(own_cluster):
     assert "keys" in json.loads(grpcurl(own_cluster, "ListKeys", {}).stdout)
     assert json.loads(grpcurl(own_cluster, "Reset", {}, "Control").stdout)["reset"]
     assert "keys" not in json.loads(grpcurl(own_cluster, "ListKeys", {}).stdout)
+
+
+def test_the_guides_command_injects_its_fault(links):
+    guide = (Path(__file__).resolve().parents[3] / "docs/guide/grpc.md").read_text()
+    [command] = [it for it in guide.split("\n\n") if it.endswith("Chaos/AddFault")]
+    command = command.replace("grpcurl", program("grpcurl"))
+    command = command.replace("127.0.0.1:4599", links.address)
+    subprocess.run(command, shell=True, check=True, timeout=CALL_S)
+    assert "break-stream" in links.command("chaos", "list")

@@ -1,4 +1,4 @@
-// Command watch replicates a key, and waits for the replica. Its argument is the timeout in seconds.
+// Command watchreplica replicates a key, and waits for the replica. Its argument is the timeout in seconds.
 package main
 
 import (
